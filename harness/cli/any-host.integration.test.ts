@@ -62,7 +62,7 @@ test("runs report and history without Linux", async () => {
   mkdirSync(join(cwd, "reports", runId), { recursive: true });
   writeFileSync(join(cwd, "reports", runId, "ledger.ndjson.gz"), ledger);
   expect(await drillbook("report", `reports/${runId}`)).toEqual(says(0, "report.html"));
-  expect(await drillbook("history")).toEqual(says(0, "Added 1 of 1 runs"));
+  expect(await drillbook("history")).toEqual(says(0, "Added 1 new run. The history has 1 run."));
 });
 
 test("runs inspect without Linux", async () => {

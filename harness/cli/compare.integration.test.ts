@@ -32,7 +32,9 @@ test("runs only the affected drill, and accounts for the others", async () => {
   expect(await checkChange(["passes", "fails", "deleted"], change, "--accept-weakened"), terminal().err()).toBe(0);
 
   const comment = terminal().out();
-  expect(comment).toMatch(/^## 3 drills: [^]*\n\nChanged: \*\*drills\/passes\/start.sh\*\*\n\n```diff\n[^`]*\+# ETCD_/);
+  expect(comment).toMatch(
+    /^## .*passes: still works[^]*\n\nChanged: \*\*drills\/passes\/start.sh\*\*\n\n```diff\n[^`]*\+# ETCD_/,
+  );
   expect(comment).not.toContain("zq8Hk2mVx91LpT4w");
   expect(comment).toContain("| passes | still works | Its files have changed: drills/passes/start.sh. |");
   expect(comment).toContain("| fails | not run | None of the files that it uses have changed. |");
@@ -86,7 +88,7 @@ test.for([
 ] as const)("exits with 4 if the change %s", async ([, change]) => {
   expect(await checkChange(["passes"], change)).toBe(4);
 
-  expect(terminal().out()).toMatch(/^## .*removed \(1\).*\n\n.*weakens.*\n\n- passes: The drill was removed/);
+  expect(terminal().out()).toMatch(/^## passes: removed.*\n\n.*weakens.*\n\n- passes: The drill was removed/);
 });
 
 function commitDrill(id: string, source: string): void {

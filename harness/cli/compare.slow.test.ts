@@ -71,7 +71,7 @@ test.concurrent.for(Object.entries(FORMS))(
     const tableIndex = paragraphs.findIndex((paragraph) => paragraph.startsWith("|"));
     const failedStep = paragraphs[tableIndex - 1];
     context.expect(heading).toMatch(/^### stopped\/.*: no longer works$/);
-    context.expect(headline).toMatch(/^Head: Stopped at /);
+    context.expect(headline).toMatch(/^Head: (Stopped|.*; the runbook stopped) at /);
     context.expect(failedStep).toContain(`failed on n1: exit 1 \\(stopped/${location}\\)`);
   },
 );

@@ -135,6 +135,7 @@ describe("output", () => {
         Choosing stale drops at most 3 entries (13 to 15) that only damaged has.
         0000000000000001-0000000000000010 has the same name in damaged and stale, other content.
       If the other members still have quorum, you can replace a damaged member without losing data. Restore a backup only as a last resort.
+      To recover, see docs/how-to/bring-a-cluster-back.md
       Data directories alone don't show exactly which entries were committed. If you compare a majority of the members, the freshest of them has every committed entry.
       "
     `);

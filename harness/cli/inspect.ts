@@ -8,7 +8,7 @@ import {
 } from "../sandbox/data-files/index.ts";
 import { inspectFolders, type Inspection } from "../sandbox/data-files/inspect-folders.ts";
 import { inspectionToJson } from "../sandbox/data-files/inspection-json.ts";
-import { exitCodeOf, printable } from "../core/index.ts";
+import { docsPath, exitCodeOf, printable } from "../core/index.ts";
 import type { InspectFlags } from "./inspect-backup.ts";
 import { writeText, type Terminal } from "../runner/terminal/index.ts";
 
@@ -110,7 +110,7 @@ function verdictLines(stores: readonly StoreReport[], comparison: FolderComparis
   }
 
   lines.push(...sameNames.map(conflictLine));
-  if (hasDamage) lines.push(DAMAGE_ADVICE);
+  if (hasDamage) lines.push(DAMAGE_ADVICE, `To recover, see ${docsPath("how-to/bring-a-cluster-back.md")}`);
   if (stores.length > 1) lines.push(COMMIT_CAVEAT);
   return lines;
 }

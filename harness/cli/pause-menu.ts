@@ -69,7 +69,7 @@ async function practise(
 
 async function askUntilChosen(pause: Pause, prompting: Prompting): Promise<InterventionChoice> {
   const { signal, terminal } = prompting;
-  const { choices, machines, message, reason, runId } = pause;
+  const { choices, hostNames, machines, message, reason, runId } = pause;
   terminal.stdout.write(`\nPAUSED ${PAUSE_POINT_BY_REASON[reason]}\n${printableLines(message)}\n`);
 
   const files = pause.files.filter((file) => existsSync(resolve(terminal.cwd, file)));
@@ -85,7 +85,7 @@ async function askUntilChosen(pause: Pause, prompting: Prompting): Promise<Inter
       if (action === "shell") {
         await attachShell(terminal, {
           runId,
-          machine: await chooseName("On which machine?", machines, prompting),
+          machine: await chooseName("On which machine?", machines, prompting, hostNames),
           signal,
         });
       } else {
@@ -98,11 +98,16 @@ async function askUntilChosen(pause: Pause, prompting: Prompting): Promise<Inter
   }
 }
 
-async function chooseName(question: string, names: readonly string[], prompting: Prompting): Promise<string> {
+async function chooseName(
+  question: string,
+  names: readonly string[],
+  prompting: Prompting,
+  labelByName: Readonly<Record<string, string>> = {},
+): Promise<string> {
   const [firstName = "", ...otherNames] = names;
   if (otherNames.length === 0) return firstName;
 
-  const items = names.map((value) => ({ value, label: printable(value) }));
+  const items = names.map((value) => ({ value, label: printable(labelByName[value] ?? value) }));
   return choose(question, items, prompting);
 }
 

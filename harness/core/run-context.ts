@@ -11,6 +11,13 @@ export interface RunContext {
   readonly workDir: string;
   /** The directory for logs and command output, which is kept with the report. */
   readonly evidenceDir: string;
+  /** The user's host names, by node. A name that the plan maps to a role appears once that role is bound. @internal */
+  readonly hostNames?: ReadonlyMap<string, string>;
+}
+
+/** The name by which a sentence mentions a machine while the drill runs. Commands and data fields use the node. */
+export function hostNameOf({ hostNames }: Pick<RunContext, "hostNames">, node: string): string {
+  return hostNames?.get(node) ?? node;
 }
 
 /** The environment variable that marks a run's processes, so that cleanup leaves other processes alone. */

@@ -331,7 +331,7 @@ export const ENTRY_SCHEMAS = {
       /** True if the drill lists the nodes by name, so that they were not chosen at random. */
       isByName: z.literal(true).exactOptional(),
       /** The resources that the fault affects, e.g. the folders that it destroys. */
-      blastRadius: z.array(authored),
+      blastRadius: z.array(z.union([authored, z.strictObject({ node: safe, effect: authored })])),
       /** Set if the injection takes a while to cause an outage, as filling a quota does. */
       isGradual: z.literal(true).exactOptional(),
     },
@@ -451,7 +451,11 @@ export const ENTRY_SCHEMAS = {
       problems: z.array(text),
     },
     /** The pods that were still assigned to an unreachable node when the checks of Kubernetes ended. */
-    "stranded-pods": { pods: z.array(z.strictObject({ name: text, node: text, isEvictionDue: z.boolean() })) },
+    "stranded-pods": {
+      pods: z.array(z.strictObject({ name: text, node: text, isEvictionDue: z.boolean() })),
+      /** Set if Drillbook did not wait for their eviction, because the cluster could not recover anyway. */
+      hopelessBecause: z.literal("too-few-members").exactOptional(),
+    },
     /** The clients' record proves that this check fails, while the drill still waits for the recovery. */
     "failure-proven": {
       check: z.enum(["revision-monotonic"]),
@@ -537,9 +541,11 @@ export const ENTRY_SCHEMAS = {
       onlyIf: stepCondition.nullable(),
       /**
        * `skipped`: an earlier step failed. `not-chosen`: the step's `onlyIf` condition did not hold. `cancelled`: it was
-       * waiting for a quorum when a step on another machine failed.
+       * waiting for a quorum when a step on another machine failed, or for the reason in `hopelessBecause`.
        */
       status: z.enum(["ran", "timed-out", "skipped", "not-chosen", "session-ended", "cancelled"]),
+      /** Set if Drillbook cancelled a start that could never finish: all peers of its member ran in other clusters. */
+      hopelessBecause: z.literal("different-clusters").exactOptional(),
       /** Exit code of the first failed command, or 0. Null unless `status` is `ran`, and at a background job's end. */
       exitCode: z.int().nullable(),
       startMs: atMs.nullable(),

@@ -19,4 +19,4 @@ export { LEDGER_SCHEMA_VERSION } from "./upgrades.ts";
 export { redactVariable, RunFilter } from "./filter.ts";
 export { hideLateSecrets, redactLedger } from "./late-secrets.ts";
 export { separateOtherServices } from "./other-services.ts";
-export { hostLabelsOf, type HostLabels } from "./host-labels.ts";
+export { describeBlastRadius, hostName, hostNamesOf, listHosts, mapHostNames, type HostNames } from "./host-names.ts";

@@ -56,6 +56,8 @@ export interface RunbookStep extends Pick<
   readonly timeoutMs: number;
   /** For how long the step runs again after a failure. Default: it runs once. */
   readonly retryMs?: number;
+  /** Set if the command does nothing but start this systemd unit, so that it fails if the start does. */
+  readonly startedUnit?: string;
   /** Steps with the same number are a block that runs on one machine after another, unless a start waits for a quorum. */
   readonly inTurn?: number;
   /** The step's last line of output names the cluster that later steps run on. */

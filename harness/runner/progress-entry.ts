@@ -20,10 +20,16 @@ const SENT_KINDS = [
   "end",
 ] as const;
 
-/** A ledger entry that shows progress, the user's host names, or the start of a step. Steps come without their output. */
+/** A ledger entry that shows progress, the user's host names, what runs in the drill, or the start of a step. Steps come without their output. */
 export type ProgressEntry =
   | Extract<LedgerEntry, { readonly kind: (typeof SENT_KINDS)[number] | "service-probe" | "kubernetes-check" }>
   | { readonly kind: "hosts"; readonly hosts: readonly MappedHost[] }
+  | {
+      readonly kind: "services";
+      readonly store: string;
+      readonly members: readonly string[];
+      readonly isApplicationDown: boolean;
+    }
   | {
       readonly kind: "step-started";
       readonly file: string;

@@ -159,6 +159,12 @@ const planted = [...pairs, ...forms, ...fine];
 
 const styleBreaches = [
   { rule: "boundaries(no-packed-assignment)", file: "scripts/packed.ts", source: "const [a, b] = [1, 2] as const;" },
+  { rule: "boundaries(raw-measurements)", file: "harness/analysis/report/raw.ts", source: "result.measurements;" },
+  {
+    rule: "boundaries(raw-measurements)",
+    file: "harness/analysis/rto/raw.ts",
+    source: "const { measurements } = result;",
+  },
   { rule: "boundaries(no-lazy-cycle)", file: "scripts/lazy.ts", source: 'await import("./first.ts");' },
   { rule: "import(no-cycle)", file: "scripts/first.ts", source: 'import type { B } from "./second.ts";' },
   { rule: "import(no-cycle)", file: "scripts/second.ts", source: 'import "./first.ts";\nimport "./lazy.ts";' },

@@ -6,6 +6,7 @@ import { computedImportProblem, importProblem } from "./allowed-imports.ts";
 import { noLazyCycle } from "./lazy-cycle.ts";
 import { namedExports } from "./named-exports.ts";
 import { noPackedAssignment } from "./packed-assignment.ts";
+import { rawMeasurements } from "./raw-measurements.ts";
 import { storeNames } from "./store-names.ts";
 
 interface RuleContext {
@@ -45,6 +46,7 @@ export default {
     "named-exports": namedExports,
     "no-lazy-cycle": noLazyCycle,
     "no-packed-assignment": noPackedAssignment,
+    "raw-measurements": rawMeasurements,
     "store-names": storeNames,
   },
 };

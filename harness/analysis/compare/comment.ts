@@ -69,9 +69,10 @@ export function renderProjectComment(
     ...removedDrills.map((drillId) => ({ drillId, answer: "removed", reason: "It was removed or renamed." })),
     ...accounts.map(({ drillId, reason, section }) => ({ drillId, answer: section?.answer ?? "not run", reason })),
   ];
-  const tally = [...Map.groupBy(entries, ({ answer }) => answer)].map(
-    ([answer, group]) => `${answer} (${group.length})`,
-  );
+  const tally = [...Map.groupBy(entries, ({ answer }) => answer)].map(([answer, group]) => {
+    const subject = group.length === 1 ? mdEscape(group[0]?.drillId ?? "") : plural(group.length, "drill");
+    return `${subject}: ${answer}`;
+  });
   const rows = entries.map(({ answer, drillId, reason }) => [drillId, answer, reason]);
 
   const sections = accounts.flatMap(({ section }) => section ?? []);
@@ -81,7 +82,7 @@ export function renderProjectComment(
   ];
 
   return joinMarkdownBlocks([
-    `## ${plural(entries.length, "drill")}: ${tally.join("; ")}`,
+    `## ${tally.join("; ") || "No drills"}`,
     ...renderWeakenings(weakenings, acceptWeakened),
     ...renderChanges(changes),
     markdownTable(["drill", "result", "why it was or wasn't selected"], rows).join("\n"),

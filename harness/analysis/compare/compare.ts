@@ -1,15 +1,15 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
 import { unique, type Outcome } from "../../core/index.ts";
 import {
+  figuresOf,
   hasVerdict,
   findWeakenings,
-  lostWritesOf,
   recoveryMsOf,
   runRecord,
   summaryOutcome,
   type DrillResult,
 } from "../judge/index.ts";
-import { count, formatRecoveryTime, seconds, summarizeConcessions } from "../report/index.ts";
+import { count, describeDowntimes, lossRow, recoveryRow, seconds, summarizeConcessions } from "../report/index.ts";
 import { describeDiscardedPairs, qualifyAnswer } from "./discarded-pairs.ts";
 import { compareMembers } from "./compare-members.ts";
 import { ALPHA, binomialCdf, medianWithCi, type MedianWithCi } from "../statistics/index.ts";
@@ -147,7 +147,7 @@ function compareMetrics(allPairs: readonly RunPair[], options: ComparisonOptions
   const failures = metricChange(pairs, ({ outcome }) => Number(outcome === "failed"));
   const quietPairs = pairs.filter(({ base, head }) => !isNoisy(base.result) && !isNoisy(head.result));
   const time = metricChange(quietPairs, (result) => recoveryMsOf(runRecord(result))?.high);
-  const loss = metricChange(pairs, (result) => lostWritesOf(result)?.low);
+  const loss = metricChange(pairs, (result) => figuresOf(result).mainLoss.lost);
   const failureReasons = [...describeFailures(allPairs, "head"), ...describeFailures(pairs, "base")];
   const caveats = findCaveats(allPairs, options);
 
@@ -186,8 +186,8 @@ function compareMetrics(allPairs: readonly RunPair[], options: ComparisonOptions
   };
 }
 
-function isNoisy({ measurements }: DrillResult): boolean {
-  return measurements.timeDisturbance !== undefined;
+function isNoisy(result: DrillResult): boolean {
+  return runRecord(result).isTimeDisturbed === true;
 }
 
 function overallVerdict(verdicts: readonly Verdict[]): Verdict {
@@ -232,19 +232,25 @@ function compareOnePair(pairs: readonly RunPair[]): PairComparison {
     cell(base.result),
     cell(head.result),
   ];
+  const hasDowntime = describeDowntimes(head.result) !== undefined;
+
   return {
     verdict,
     answer: qualifyAnswer(answer, pairs, [pair]),
     reasons: [...describeDiscardedPairs(pairs, [pair]), ...reasons],
     rows: [
       row("outcome", ({ outcome }) => outcome),
-      row("recovery time", (result) =>
-        isNoisy(result) ? "disturbed" : formatRecoveryTime(result.measurements.recoveryTimeMs),
-      ),
-      row("lost writes", (result) => count(lostWritesOf(result)?.low ?? null)),
+      row("recovery time", (result) => recoveryRow(result).value),
+      row("data loss", describeLoss),
+      ...(hasDowntime ? [row("downtime", (result) => describeDowntimes(result) ?? "not measured")] : []),
     ],
     methodNote: `${head.result.drillId}${memberNote}, seed ${head.result.seed}. One run of each version is not enough to compare recovery time or data loss. To compare them, add --pairs 6.`,
   };
+}
+
+function describeLoss(result: DrillResult): string {
+  const { note, value } = lossRow(result);
+  return `${value} (${note})`;
 }
 
 /** Lists the reasons why these runs could hide a regression in the new runbook. */

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { readRecording, recordingFile } from "../../../fixtures/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import { entriesOf, readLedger, type Ledger, type LedgerEntry } from "../../ledger/index.ts";
-import { proseOf, renderVerdict, runReport } from "../report/index.ts";
+import { describeHowToRecover, proseOf, renderCause, renderVerdict, runReport } from "../report/index.ts";
 import { MISTAKES, STATE_IDS } from "./index.ts";
 
 function edited(ledger: Ledger, edit: (entry: LedgerEntry) => LedgerEntry | LedgerEntry[]): Ledger {
@@ -30,14 +30,10 @@ test("lists each mistake under the name of its file, after those that it follows
   }
 });
 
-test("gives a member's words and differences without a rule", () => {
+test("gives a member's words without a rule", () => {
   const failureState = judge(THREE_MISTAKES).troubles?.find(({ nodes }) => nodes.includes("n3"));
 
   expect(failureState?.quote).toContain('invalid duration "weekly"');
-  expect(failureState?.differences).toContainEqual({
-    places: [{ file: "restore.md", line: BAD_SETTING_LINE }],
-    action: "set auto-compaction-retention to weekly (it was not set)",
-  });
 });
 
 test("blames the copy beside old segments, and not the reconfiguration of its source", async () => {
@@ -70,10 +66,6 @@ test("does not blame mixed segments for a missing leader if their node has never
   });
 
   expect(judge(neverLed).causes ?? []).not.toContainEqual(expect.objectContaining({ mistake: "segments-mixed" }));
-});
-
-test("does not list the files that a copy into the data directory has left as they were", () => {
-  expect(JSON.stringify(judge(LEADERLESS).troubles)).not.toContain("cluster.crt");
 });
 
 test("does not take a certificate that was expired at the start for the new one", async () => {
@@ -184,23 +176,18 @@ test("blames the restore of an old backup if Drillbook cannot read the files", a
     return { ...entry, files: [], isComplete: false };
   });
 
-  expect(judge(ledger).causes).toMatchObject([{ mistake: "stale-backup", places: [{ line: 15 }] }]);
+  expect(judge(ledger).causes).toMatchObject([{ mistake: "restore-loses-writes", places: [{ line: 15 }] }]);
 });
 
 test("blames no step only because the run has stopped there", async () => {
   expect(judge(await readRecording("failed-gate")).causes).toBeUndefined();
 });
 
-test("does not say that a wait has failed if its last try has succeeded", async () => {
-  const file = recordingFile("function.force.data-moved");
+test("says how to recover only while the cluster is still there", () => {
+  const report = runReport(THREE_MISTAKES, judge(THREE_MISTAKES));
 
-  expect(JSON.stringify(judge(await readLedger(file)).troubles)).not.toContain("the runbook continued");
-});
-
-test("shows the state and the other steps beside a fix", async () => {
-  const verdict = verdictOf(await readRecording("each-member-fails-differently"));
-
-  expect(verdict).toMatch(/Fix: [^]*Since the fault: restore\.md:23 wrote the data[^]*To recover from this state/);
+  expect(renderCause(report)).toMatch(/help: [^]*To recover from this state/);
+  expect(verdictOf(THREE_MISTAKES)).not.toContain("To recover");
 });
 
 test("links each state but the catch-all to a section of the docs", () => {
@@ -209,8 +196,8 @@ test("links each state but the catch-all to a section of the docs", () => {
   const result = judge(THREE_MISTAKES);
 
   for (const state of STATE_IDS) {
-    const failureStates = [{ state, nodes: [], summary: "Sick.", quote: null, differences: [] }];
-    const link = runReport(THREE_MISTAKES, { ...result, troubles: failureStates }).advice.at(-1);
+    const failureStates = [{ state, nodes: [], summary: "Sick.", quote: null }];
+    const [link] = describeHowToRecover({ ...result, troubles: failureStates });
 
     const isLinked = anchors?.includes(link?.split("#")[1] ?? "");
 
@@ -275,8 +262,8 @@ test("gives the least loss if some members lack writes and another cannot be rea
 });
 
 test.for([
-  { user: "etcd", fix: "at the end, run chmod go-rwx /var/lib/etcd." },
-  { user: "root", fix: "at the end, run chown -R root /var/lib/etcd; chmod go-rwx /var/lib/etcd." },
+  { user: "etcd", fix: "at the end, run chmod go-rwx /var/lib/etcd on n1." },
+  { user: "root", fix: "at the end, run chown -R root /var/lib/etcd; chmod go-rwx /var/lib/etcd on n1." },
 ])("closes a data directory of the user etcd for a member that runs as $user", async ({ fix, user }) => {
   const ledger = edited(await readRecording("safeguards-left-off"), (entry) =>
     entry.kind === "member-state" ? { ...entry, user } : entry,

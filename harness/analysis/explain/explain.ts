@@ -69,7 +69,9 @@ function knownMistakesOf(run: FailedRun, mistakes: readonly Mistake[]): readonly
 }
 
 function blamesOfStates(run: FailedRun, kind: "cause" | "origin"): readonly Diagnosis[] {
-  return statesOf(run).flatMap(({ [kind]: blame, summary }) => (blame?.steps.length ? [{ ...blame, summary }] : []));
+  return statesOf(run).flatMap(({ [kind]: blame, condition, summary }) =>
+    blame?.steps.length ? [{ ...blame, summary: condition ?? summary }] : [],
+  );
 }
 
 function lastResortOf(run: FailedRun): Diagnosis | undefined {

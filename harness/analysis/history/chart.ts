@@ -5,7 +5,8 @@ import { s } from "hastscript";
 import { recoveryMsOf, type RunRecord } from "../judge/index.ts";
 import { formatLimit } from "../../core/index.ts";
 import { DAY_MS, dayOf } from "./history.ts";
-import { recoveryText, verdictOf } from "./render.ts";
+import { describeRecordedRecovery } from "../report/index.ts";
+import { verdictOf } from "./render.ts";
 
 type Scale = ScaleLinear<number, number>;
 type DateScale = ScaleTime<number, number>;
@@ -108,7 +109,7 @@ function drawChange(index: number, left: string): Element {
 function drawRun(run: RunRecord, left: string, y: Scale): Element {
   const time = recoveryMsOf(run);
   const top = time === null ? Y.unmeasured - 4 : y(time.high);
-  const tooltip = s("title", `${dayOf(run)}: ${verdictOf(run)}, ${recoveryText(run)}`);
+  const tooltip = s("title", `${dayOf(run)}: ${verdictOf(run)}, ${describeRecordedRecovery(run)}`);
   const bar = time === null ? null : verticalLine(left, top, y(time.low), { strokeWidth: 2 });
 
   if (run.outcome === "passed") return s("g.good", [tooltip, bar, s("circle", { cx: left, cy: top, r: 2.5 })]);

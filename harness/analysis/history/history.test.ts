@@ -51,7 +51,7 @@ describe("history", () => {
   test("ignores invalid runs when it dates a failure and the last valid run", () => {
     const outcomes = ["passed", "failed", "passed", "failed", "broken", "failed", "inconclusive"] as const;
     const text = shown(outcomes.map((outcome, day) => night(day, { outcome })));
-    for (const fact of [/failing since +2026-01-04/, /last verdict +4 days ago/, /flipped in 3 of 4/]) {
+    for (const fact of [/failing since +2026-01-04/, /last tested +4 days ago/, /flipped in 3 of 4/]) {
       expect(text).toMatch(fact);
     }
   });
@@ -109,7 +109,7 @@ describe("history", () => {
     expect(text).toContain("2026-11-10: changed from etcd 3.5.21 to etcd 3.6.14");
     expect(text).toContain("2026-11-25: the runbook was edited");
 
-    const [, markAfterTooltip] = page.split("<title>2026-10-13: inconclusive, not measured</title>");
+    const [, markAfterTooltip] = page.split("<title>2026-10-13: inconclusive, not counted</title>");
     expect(markAfterTooltip).toMatch(/^<text[^>]*>\?<\/text><\/g>/);
     expect(page).not.toMatch(/NaN|Infinity|<script/);
   });

@@ -3,9 +3,16 @@ import type { Element } from "hast";
 import { h } from "hastscript";
 import { isReplaced, recoveryMsOf, type RunRecord } from "../judge/index.ts";
 import { formatLimit } from "../../core/index.ts";
-import { describeData, html, renderDocument, seconds } from "../report/index.ts";
+import {
+  describeData,
+  describeRecordedLoss,
+  describeRecordedRecovery,
+  html,
+  renderDocument,
+  seconds,
+} from "../report/index.ts";
 import { dayOf, type Trend } from "./history.ts";
-import { CHANGE_DETECTION_NOTE, factRows, lossText, nameOf, recoveryText, verdictOfAttempt } from "./render.ts";
+import { CHANGE_DETECTION_NOTE, factRows, nameOf, verdictOfAttempt } from "./render.ts";
 import { drawChart, drawSparkline } from "./chart.ts";
 
 /** How many runs the page shows per drill: three months of nightly runs. */
@@ -81,7 +88,7 @@ function overviewCells(trend: Trend, links: HistoryLinks): readonly html.Cell[] 
 
 function recoveryTimeCell(run: RunRecord): Element {
   const highMs = recoveryMsOf(run)?.high;
-  const time = highMs === undefined ? recoveryText(run) : seconds(highMs, "up");
+  const time = highMs === undefined ? describeRecordedRecovery(run) : seconds(highMs, "up");
   const text = run.rtoMs ? `${time} (RTO ${formatLimit(run.rtoMs)})` : time;
 
   const isLate = (highMs ?? 0) > (run.rtoMs ?? Infinity);
@@ -102,8 +109,8 @@ function drillSection(trend: Trend, id: string, now: Date, links: HistoryLinks):
     .map((run) => [
       linkToRun(run, run.runId ?? "", links),
       withReason(verdictOfAttempt(run, runs), run),
-      recoveryText(run),
-      lossText(run),
+      describeRecordedRecovery(run),
+      describeRecordedLoss(run),
       describeData(run),
     ]);
   const changes = runs.flatMap((run, index) => {

@@ -1,7 +1,7 @@
 /** Renders the history of runs as text, for the terminal and for history.html. */
-import { formatBytes, formatProbed, formatProbedRange } from "../../core/index.ts";
-import { attemptNumberOf, recoveryMsOf, type RunRecord } from "../judge/index.ts";
-import { count, describeData } from "../report/index.ts";
+import { formatBytes, formatProbed } from "../../core/index.ts";
+import { attemptNumberOf, type RunRecord } from "../judge/index.ts";
+import { count, describeData, describeRecordedLoss, describeRecordedRecovery } from "../report/index.ts";
 import { ALARM, DAY_MS, dayOf, type Trend } from "./history.ts";
 
 export const CHANGE_DETECTION_NOTE: string = `To detect a change in recovery time, Drillbook compares the last ${ALARM.recentNights} nights with the ${ALARM.recentNights} to ${ALARM.baselineNights} nights before them. Expect at most 1 false alarm per drill in ${count(1 / ALARM.falseAlarmRate)} nights.`;
@@ -21,17 +21,6 @@ export function verdictOfAttempt(run: RunRecord, runs: readonly RunRecord[]): st
   return attempt === undefined ? verdictOf(run) : `${verdictOf(run)} (attempt ${attempt})`;
 }
 
-export function recoveryText(run: RunRecord): string {
-  const recoveryMs = recoveryMsOf(run);
-  if (run.recoveryTimeMs?.censored === true) return "not recovered";
-  if (run.isTimeDisturbed) return "unreliable";
-  return recoveryMs === null ? "not measured" : formatProbedRange(recoveryMs.low, recoveryMs.high);
-}
-
-export function lossText({ lostWrites }: RunRecord): string {
-  return count(lostWrites?.low ?? null);
-}
-
 /** The facts of one drill, as the rows of a table with two columns. */
 export function factRows(trend: Trend, now: Date): [label: string, value: string][] {
   const { change, failingSince, flaky, last, lastValid, recoveryMs, runs } = trend;
@@ -46,7 +35,7 @@ export function factRows(trend: Trend, now: Date): [label: string, value: string
     );
   }
 
-  const figures = `recovery time: ${recoveryText(last)}; lost writes: ${lossText(last)}`;
+  const figures = `recovery time: ${describeRecordedRecovery(last)}; lost writes: ${describeRecordedLoss(last)}`;
   facts.set("last run", `${verdictOfAttempt(last, runs)} on ${dayOf(last)}; ${figures}`);
   if (typeof last.runbookMs === "number") {
     const alertWait = formatProbed(last.alertWaitMs ?? 0);
@@ -57,7 +46,7 @@ export function factRows(trend: Trend, now: Date): [label: string, value: string
   }
 
   facts.set("data", describeData(last));
-  facts.set("last verdict", lastValid ? describeAge(lastValid, now) : "never");
+  facts.set("last tested", lastValid ? describeAge(lastValid, now) : "never; no run has passed or failed");
 
   if (!Number.isNaN(recoveryMs.median)) facts.set("median recovery", describeMedian(recoveryMs));
   if (flaky.of > 0) {
@@ -80,7 +69,7 @@ function describeMedian({ high, low, median }: Trend["recoveryMs"]): string {
     high === Infinity
       ? "a confidence interval needs 6 nights"
       : `95% confidence interval: ${formatProbed(low)} to ${formatProbed(high)}`;
-  return `${formatProbed(median)} (${interval})`;
+  return `${formatProbed(median, "up")} (${interval})`;
 }
 
 /** Renders the trends as text for the terminal. */

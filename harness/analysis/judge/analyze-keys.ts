@@ -1,6 +1,6 @@
 /** Compares the keys that were read back from each member with the writes that the ledger recorded. */
 import { memoize, unique } from "../../core/index.ts";
-import type { StoredKey } from "../../ledger/index.ts";
+import { hostName, type Ledger, type StoredKey } from "../../ledger/index.ts";
 import {
   explainKey,
   isApplied,
@@ -25,7 +25,7 @@ export interface Anomaly {
    */
   readonly kind: "resurrected" | "phantom" | "ambiguous" | "refused" | "duplicated";
   readonly key: string;
-  /** Names the node, when it was read and what is wrong, e.g. `n2 after the recovery holds an old value`. */
+  /** Names the host, when it was read and what is wrong, e.g. `n2 after the recovery holds an old value`. */
   readonly text: string;
 }
 
@@ -55,7 +55,7 @@ export interface Facts {
 
 type Keys = MemberReadBack["stored"];
 
-export function analyzeKeys(members: readonly MemberReadBack[], facts: Facts): KeyAnalysis {
+export function analyzeKeys(ledger: Ledger, members: readonly MemberReadBack[], facts: Facts): KeyAnalysis {
   const combined: KeyAnalysis = {
     lost: new Map(),
     unknownLost: new Set(),
@@ -68,9 +68,9 @@ export function analyzeKeys(members: readonly MemberReadBack[], facts: Facts): K
   const cachedAnalysis = memoize((keys: Keys) => analyzeMemberKeys(keys, facts, []));
   for (const { stored: storedKeys, duplicateKeys, node, pass } of members) {
     const place = { node, pass };
-    const nodeAndPass = `${node} ${describePass(pass)}`;
+    const hostAndPass = `${hostName(ledger, node)} ${describePass(pass)}`;
     const addAnomaly = (kind: Anomaly["kind"], key: string, description: string): number =>
-      combined.anomalies.push({ kind, key, text: `${nodeAndPass} holds ${description}` });
+      combined.anomalies.push({ kind, key, text: `${hostAndPass} holds ${description}` });
     const firstKeys = members.find((member) => member.node === node)?.stored ?? storedKeys;
     const ruledOutDeletes = firstKeys === storedKeys ? [] : deletesBeforeFirstRead(firstKeys, storedKeys, facts);
     const analysis =
@@ -88,7 +88,7 @@ export function analyzeKeys(members: readonly MemberReadBack[], facts: Facts): K
 
     for (const [key, text] of analysis.duplicates) addAnomaly("duplicated", key, text);
 
-    for (const transaction of analysis.torn) combined.torn.push({ ...transaction, on: nodeAndPass });
+    for (const transaction of analysis.torn) combined.torn.push({ ...transaction, on: hostAndPass });
 
     combined.canDetectDuplicates ||= analysis.canDetectDuplicates;
   }

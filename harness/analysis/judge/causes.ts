@@ -1,10 +1,11 @@
 /** Says why a run has failed, and at which lines. A wrong line is worse than none. */
 import { listOf } from "../../core/index.ts";
 import { differencesOf, stepsToBlame, type Difference } from "../changes/index.ts";
-import { explain, MISTAKES, statesOf, stepsBehind, type Diagnosis, type FailedRun } from "../explain/index.ts";
+import { explain, MISTAKES, statesOf, type Diagnosis, type FailedRun } from "../explain/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { mostSevereOf, isAllowed } from "./checks/configuration.ts";
 import { isFailedStep, stopOf, type Evidence } from "./evidence.ts";
+import { storeNameOf } from "./figures.ts";
 import type { DrillResult, Finding, Promises, SourceLocation } from "./result.ts";
 
 /** The causes of a failed run, and the states of its cluster. */
@@ -50,7 +51,6 @@ export function explainFailure(
     quote,
     ...(quoteSource !== undefined && { quoteSource }),
     ...(condition !== undefined && { condition }),
-    differences: stepsBehind(run, members).map(({ action, steps }) => ({ places: locationsOf(ledger, steps), action })),
   }));
 
   return { ...(causes.length > 0 && { causes }), ...(failureStates.length > 0 && { troubles: failureStates }) };
@@ -69,7 +69,7 @@ function failuresToExplain(findings: readonly Finding[]): readonly Finding[] {
   const failures = findings.filter(({ outcome }) => outcome === "failed");
   const excused = findings
     .filter(({ isExcused }) => isExcused)
-    .map(({ excuse = "", ...finding }) => ({ ...finding, summary: finding.summary.replace(excuse, "").trimEnd() }));
+    .map((finding) => ({ ...finding, summary: finding.summaryWithoutExcuse ?? finding.summary }));
   if (failures.length === 0) return excused;
 
   // If a member is certainly down, the cause is whatever kept the cluster from recovering, even on an overloaded host.
@@ -87,8 +87,7 @@ function failedRunOf(evidence: Evidence, failures: readonly Finding[]): FailedRu
     ledger,
     timeline,
     nodes,
-    // A library has the name of its package, such as libdqlite0.
-    program: ledger.header.storeProgram.replace(/^lib(\D+).*/, "$1"),
+    program: storeNameOf(ledger.header),
     failedStep: stopOf(evidence),
     lostWrites: audit.lost.filter(({ afterRecoveryPoint }) => !afterRecoveryPoint).map(({ write }) => write),
     sideEffects: lastingSideEffectsOf(evidence),

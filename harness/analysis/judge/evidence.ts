@@ -3,6 +3,7 @@ import { memoize } from "../../core/index.ts";
 import {
   entriesOf,
   hasSucceeded,
+  hostName,
   type EntryKind,
   type EntryOf,
   type DrillSpec,
@@ -39,6 +40,8 @@ export interface Evidence {
   readonly recovery: Recovery;
   readonly timeline: Timeline;
   readonly audit: WriteAudit;
+  /** What a sentence calls the node: short for `hostName(ledger, node)`. */
+  hostOf(node: string): string;
   all<K extends EntryKind>(kind: K): readonly EntryOf<K>[];
   /** Returns the ledger entries of one kind that were recorded between the fault and the end of the recovery. */
   inRecovery<K extends EntryKind>(kind: K): readonly EntryOf<K>[];
@@ -65,6 +68,7 @@ export const evidenceOf = memoize((ledger: Ledger): Evidence => {
     recovery,
     timeline: recovery.timeline,
     audit: auditWrites(ledger, recovery.timeline, nodes),
+    hostOf: (node) => hostName(ledger, node),
     all: (kind) => entriesOf(ledger, kind),
     inRecovery: (kind) => entriesOf(ledgerDuringRecovery, kind),
   };
@@ -113,12 +117,13 @@ export function spanOfStep({ atMs, startMs }: StepEntry): Span {
   return { fromMs: startMs ?? atMs, untilMs: atMs };
 }
 
-export function describeLoss({ write, missingOn, afterRecoveryPoint, rollbackProblem }: LostWrite): string {
+export function describeLoss(ledger: Ledger, loss: LostWrite): string {
+  const { write, missingOn, afterRecoveryPoint, rollbackProblem } = loss;
   const problemText =
     rollbackProblem === null ? "" : `, which the recovery point does not explain: ${escapeNonAscii(rollbackProblem)}`;
   const causeText = afterRecoveryPoint ? ", after the recovery point" : problemText;
   const revision = write.revision === null ? "" : ` at revision ${write.revision}`;
-  const places = missingOn.map(({ node, pass }) => escapeNonAscii(`${node} ${describePass(pass)}`));
+  const places = missingOn.map(({ node, pass }) => escapeNonAscii(`${hostName(ledger, node)} ${describePass(pass)}`));
 
   return `${printable(write.key)}: ${write.op} #${write.id}${revision} is missing on ${places.join(", ")}${causeText}`;
 }
@@ -126,7 +131,7 @@ export function describeLoss({ write, missingOn, afterRecoveryPoint, rollbackPro
 /** Builds lost-keys.txt, the file in a run's folder that lists the lost writes. */
 export function lostKeysText(ledger: Ledger): string {
   const listLosses = (clusterLedger: Ledger, prefix: string): readonly string[] =>
-    evidenceOf(clusterLedger).audit.lost.map((write) => `${prefix}${describeLoss(write)}\n`);
+    evidenceOf(clusterLedger).audit.lost.map((write) => `${prefix}${describeLoss(clusterLedger, write)}\n`);
   const secondClusterLosses = ledger.header.spec.checks.flatMap((check) =>
     check.id === "second-cluster-unharmed" ? listLosses(secondClusterLedger(ledger, check), `${check.cluster}: `) : [],
   );

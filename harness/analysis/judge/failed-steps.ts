@@ -79,7 +79,8 @@ function describeMembershipChange(evidence: Evidence, step: StepEntry): string |
   if (ownChange === undefined) return undefined;
 
   const { change, name } = ownChange;
-  const member = evidence.all("node").find(({ peerUrl }) => peerUrl === name)?.node ?? name ?? "a member";
+  const node = evidence.all("node").find(({ peerUrl }) => peerUrl === name)?.node;
+  const member = node === undefined ? (name ?? "a member") : evidence.hostOf(node);
   return {
     added: `add ${member} to the cluster`,
     removed: `remove ${member} from the cluster`,

@@ -9,7 +9,14 @@ export * from "./run-record.ts";
 export * from "./suite.ts";
 export { changesByStep } from "./change-log/index.ts";
 export { attemptNumberOf, isReplaced, mayRestart, mayRetry } from "./retries.ts";
-export { defectOfRecovery, hasComeBack, isAboutDeadService, isAboutLostData, sortBySeverity } from "./severity.ts";
+export {
+  hasProofOfRecovery,
+  isAboutApplication,
+  isAboutDeadService,
+  isAboutLostData,
+  sortBySeverity,
+} from "./severity.ts";
+export * from "./figures.ts";
 export { totalOmittedMs } from "./omitted-waits.ts";
 export { hasVerdict, mayDiscard, outcomeWithoutOwnRto, summaryOutcome } from "./summary-outcome.ts";
 export { criteriaOf, findWeakenings, type Criteria } from "./criteria.ts";

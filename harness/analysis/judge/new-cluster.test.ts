@@ -37,11 +37,11 @@ test("leaves the time to make the cluster out of the recovery time, and says so"
 test("fails a new cluster without the application's rows, and blames nothing on etcd", () => {
   const ledger = restoredIntoNewCluster({ restoredAtMs: Infinity });
   const result = judge(ledger);
-  const { advice, headline, objectives } = runReport(ledger, result);
+  const { blocks, headline, objectives } = runReport(ledger, result);
 
   expect(result.outcome).toBe("failed");
   expect(headline).toContain("all 16 writes from before the backup");
-  expect(JSON.stringify([advice, objectives])).not.toContain("etcd");
+  expect(JSON.stringify([blocks, headline, objectives])).not.toContain("etcd");
 });
 
 test("does not fail a restore whose database waits for an image that the nodes lack", () => {

@@ -76,6 +76,7 @@ export function applyExcuses(evidence: Evidence, checkId: CheckId, checked: Chec
     outcome: "inconclusive",
     summary: `${result.summary} ${excuse.text}`,
     excuse: excuse.text,
+    summaryWithoutExcuse: result.summary,
   };
 }
 

@@ -20,7 +20,7 @@ import { CRITERIA } from "./criteria.ts";
 export type { Downtime, LoadPhase, RecoveryPart, RecoveryTime, Timeline, TimeSpent } from "../measure/index.ts";
 
 /** The current schema version of result.json. */
-export const RESULT_SCHEMA_VERSION = 12;
+export const RESULT_SCHEMA_VERSION = 13;
 
 const text = z.string();
 const ms = z.number();
@@ -216,6 +216,10 @@ const finding = z.strictObject({
   isExcused: z.exactOptional(z.literal(true)),
   /** Why the check's result does not count, if that is not its own finding. `summary` ends with it. */
   excuse: z.exactOptional(text),
+  /** Set with `excuse`: what the check has found, without the excuse. */
+  summaryWithoutExcuse: z.exactOptional(text),
+  /** Set if the cluster has survived Drillbook's reboot, but the user's application has not. */
+  failedPart: z.exactOptional(z.literal("application")),
   /** The line of the runbook that the finding is about. */
   line: z.exactOptional(count),
   /** A one-sentence summary, with figures. */
@@ -276,8 +280,6 @@ const failureState = z.strictObject({
   quoteSource: text.exactOptional(),
   /** The summary without the quote. Omitted if there is no quote. */
   condition: text.exactOptional(),
-  /** What the steps did to these members, one item for each line, the latest first. It need not be a cause. */
-  differences: z.array(z.strictObject({ places: z.array(sourceLocation), action: text })),
 });
 
 const stop = z.strictObject({

@@ -1,6 +1,6 @@
 /** Tells the losses that a restore explains from those that it does not. */
 import { memoize } from "../../core/index.ts";
-import { entriesOf, type Ledger } from "../../ledger/index.ts";
+import { entriesOf, hostName, type Ledger } from "../../ledger/index.ts";
 import type { Timeline } from "../measure/index.ts";
 import type { Facts } from "./analyze-keys.ts";
 import { isApplied, type WriteEntry } from "./key-histories.ts";
@@ -63,11 +63,12 @@ export function createRollbackChecks(
   return {
     whyNotRolledBack: (write, missingOn) => {
       for (const { stored, node, pass } of members) {
+        const host = hostName(ledger, node);
         const passesWithout = new Set(missingOn.filter((place) => place.node === node).map((place) => place.pass));
         const isMissing = passesWithout.has(pass);
-        if (!isMissing && passesWithout.has("after-restart")) return `${node} had kept it until the restart`;
+        if (!isMissing && passesWithout.has("after-restart")) return `${host} had kept it until the restart`;
         const laterPut = isMissing ? findLaterPut(stored, write) : null;
-        if (laterPut !== null) return `${node} holds ${laterPut.op} ${laterPut.id} ${describeWhyLater(laterPut)}`;
+        if (laterPut !== null) return `${host} holds ${laterPut.op} ${laterPut.id} ${describeWhyLater(laterPut)}`;
       }
 
       const readId = postRunbookReadIdByHash.get(write.valueHash);

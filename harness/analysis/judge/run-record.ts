@@ -2,8 +2,8 @@
 import { z } from "zod";
 import { matchesVersion, OUTCOMES_WORST_FIRST, worstOutcome } from "../../core/index.ts";
 import { CONTROLS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../../ledger/index.ts";
+import { figuresOf, timeAfterFaultMs, type Figures, type Recovery } from "./figures.ts";
 import type { Reason } from "./outcome.ts";
-import { defectOfRecovery } from "./severity.ts";
 import type { DrillResult } from "./result.ts";
 
 const text = z.string();
@@ -52,14 +52,19 @@ export const RUN_RECORD = z.object({
   proves: text.nullable(),
   /** Its texts are empty if the drill has no runbook. Null if the run did not start. */
   runbook: z.object({ kind: z.enum(RUNBOOK_KINDS), file: text, sha256: text, planSha256: text }).nullable(),
-  /** Null if the measurement is unreliable. */
+  /** Whether the cluster has recovered. Omitted if the run did not start, and by releases before 0.8.0. */
+  recovery: z.enum(["recovered", "not recovered", "not confirmed", "not measured"]).optional(),
+  /** For trends. Null if the measurement is unreliable. `high` is null unless the cluster has recovered. */
   recoveryTimeMs: z.object({ low: ms.nullable(), high: ms.nullable(), censored: z.boolean() }).nullable(),
   /** Set if a busy host or a stall has made the recovery look longer. `recoveryTimeMs` is then null. */
   isTimeDisturbed: z.boolean().optional(),
   /** The recovery time objective. */
   rtoMs: ms.nullish(),
-  /** The application's if the drill has one, and otherwise the store's. */
-  lostWrites: z.object({ low: count, high: count }).nullable(),
+  /**
+   * The application's if the drill has one, and otherwise the store's. `high` adds the missing writes that got no answer.
+   * `isLowerBound`: some members could not be read, so more may be lost.
+   */
+  lostWrites: z.object({ low: count, high: count, isLowerBound: z.literal(true).optional() }).nullable(),
   /** These five are as in result.json. */
   application: z.object({ name: text, recoveredRows: count.nullable() }).optional(),
   writesPerSecond: z.number().optional(),
@@ -98,16 +103,16 @@ export function runRecord(
   result: DrillResult,
   { before, brief, header, problems = [], version = null }: RunSetting = {},
 ): RunRecord {
-  const { control, expected, drillId, measurements, proves, runId, seed } = result;
-  const { application } = measurements;
-  const { generatedBytes } = result.criteria;
+  const { control, expected, drillId, proves, runId, seed } = result;
+  const figures = figuresOf(result);
+  const { conditions, recovery } = figures;
   const reasons = [...findUnprovenFixes(result, before), ...findWrongVersion(result, version)];
 
   const outcomes = [expected?.countsAs ?? result.outcome, ...reasons.map(({ outcome }) => outcome)];
   if (problems.length > 0) outcomes.push("broken");
 
   const isRunValid = result.notes.length === 0 && problems.length === 0;
-  const isTimeDisturbed = measurements.timeDisturbance !== undefined;
+  const isTimeDisturbed = result.measurements.timeDisturbance !== undefined;
   const isTimeReliable = isRunValid && !isTimeDisturbed && TIMING_PRECONDITIONS.every((id) => hasPassed(result, id));
 
   return {
@@ -127,34 +132,49 @@ export function runRecord(
     problems,
     proves,
     runbook: runbookOf(result, header),
-    recoveryTimeMs: isTimeReliable ? recoveryTimeOf(result) : null,
+    recovery: recovery.state,
+    recoveryTimeMs: isTimeReliable ? recoveryTimeOf(recovery) : null,
     ...(isTimeDisturbed && { isTimeDisturbed }),
-    rtoMs: result.objectives.find(({ id }) => id === "rto")?.limit ?? null,
-    lostWrites: lostWritesOf(result),
-    ...(application && { application: { name: application.name, recoveredRows: application.recoveredRows } }),
-    writesPerSecond: measurements.writesPerSecond,
-    ...(measurements.dataBytes !== undefined && { dataBytes: measurements.dataBytes }),
-    ...(measurements.backupAgeMs !== undefined && { backupAgeMs: measurements.backupAgeMs }),
-    ...(result.startBackup && { startBackup: result.startBackup }),
-    ...(generatedBytes !== undefined && { generatedBytes }),
+    rtoMs: figures.objectives.rto?.limit ?? null,
+    lostWrites: lostWritesOf(figures),
+    ...dataFactsOf(result),
     ...alertAndRunbookMs(result),
-    durationMs: Math.round(Object.values(measurements.timeSpentMs).reduce((sum, part) => sum + part)),
+    durationMs: Math.round(Object.values(conditions.timeSpentMs).reduce((sum, part) => sum + part)),
   };
 }
 
-/** The loss that trends and comparisons follow: the application's rows, or else the store's writes. Null if not known. */
-export function lostWritesOf({ measurements: { application, writes } }: DrillResult): RunRecord["lostWrites"] {
-  if (application === undefined) return writes.lost;
-  if (application.lost === null) return null;
+/** How much data the run had, and how fast it changed. */
+function dataFactsOf(result: DrillResult): Partial<RunRecord> {
+  const { application, conditions } = figuresOf(result);
+  const { backupAgeMs, dataBytes, writesPerSecond } = conditions;
+  const {
+    criteria: { generatedBytes },
+    startBackup,
+  } = result;
 
-  const lostCount = application.lost.writes + application.lost.earlierIds;
-  return { low: lostCount, high: lostCount };
+  return {
+    ...(application && { application: { name: application.name, recoveredRows: application.back?.rows ?? null } }),
+    writesPerSecond,
+    ...(dataBytes !== undefined && { dataBytes }),
+    ...(backupAgeMs !== undefined && { backupAgeMs }),
+    ...(startBackup && { startBackup }),
+    ...(generatedBytes !== undefined && { generatedBytes }),
+  };
 }
 
-/** A cluster that is healthy without its data has not recovered, and its time must enter no trend. */
-function recoveryTimeOf(result: DrillResult): DrillResult["measurements"]["recoveryTimeMs"] {
-  const time = result.measurements.recoveryTimeMs;
-  return defectOfRecovery(result) === undefined ? time : { ...time, high: null, censored: true };
+function lostWritesOf({ application, mainLoss, storeLoss }: Figures): RunRecord["lostWrites"] {
+  const { isLowerBound, lost } = mainLoss;
+  if (lost === undefined) return null;
+
+  const unansweredCount = application === undefined ? (storeLoss?.unansweredLost ?? 0) : 0;
+  return { low: lost, high: lost + unansweredCount, ...(isLowerBound && { isLowerBound }) };
+}
+
+function recoveryTimeOf(recovery: Recovery): RunRecord["recoveryTimeMs"] {
+  if (recovery.state === "recovered") return { ...recovery.timeMs, censored: false };
+
+  const low = recovery.healthy?.timeMs.low ?? recovery.observedMs;
+  return { low, high: null, censored: true };
 }
 
 function messagesOf(result: DrillResult, brief: string | undefined): readonly string[] {
@@ -225,17 +245,19 @@ function runbookOf({ runbook, runbookKind }: DrillResult, header: LedgerHeader |
 }
 
 /** Each is null if the run had no such part. The two parts of the recovery time also need a recovery. */
-export function alertAndRunbookMs({
-  measurements: { parts },
-  timeline: { injectedAtMs, runbookEndedAtMs, tookEffectAtMs },
-}: DrillResult): Record<"alertWaitMs" | "runbookEndMs" | "runbookMs", number | null> {
-  const faultAtMs = tookEffectAtMs ?? injectedAtMs;
+export function alertAndRunbookMs(
+  result: DrillResult,
+): Record<"alertWaitMs" | "runbookEndMs" | "runbookMs", number | null> {
+  const { recovery } = figuresOf(result);
+  const parts = recovery.state === "recovered" ? recovery.parts : [];
   const durationOf = (name: string): number | null => parts.find(({ part }) => part === name)?.durationMs ?? null;
+
   const detectionMs = durationOf("detection");
+  const runbookEndMs = timeAfterFaultMs(result.timeline.runbookEndedAtMs, result.timeline);
   return {
     alertWaitMs: detectionMs === null ? null : (durationOf("visible-after") ?? 0) + detectionMs,
     runbookMs: durationOf("runbook"),
-    runbookEndMs: runbookEndedAtMs === null || faultAtMs === null ? null : Math.round(runbookEndedAtMs - faultAtMs),
+    runbookEndMs: runbookEndMs === undefined ? null : Math.round(runbookEndMs),
   };
 }
 

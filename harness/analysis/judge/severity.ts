@@ -56,21 +56,15 @@ export function isAboutDeadService({ checkId }: Finding): boolean {
   return DEAD_SERVICE.includes(checkId);
 }
 
-type Defect = "lost-data" | "dead-service" | "new-volume";
+const APPLICATION_CHECKS: ReadonlySet<CheckId> = new Set([
+  "application-data-kept",
+  "application-answers",
+  "no-duplicate-rows",
+]);
 
-/**
- * Why a cluster that became healthy again has not recovered all the same, so that its time is no recovery time.
- * Undefined if it has recovered, or never became healthy.
- */
-export function defectOfRecovery({ findings, measurements }: DrillResult): Defect | undefined {
-  if (measurements.recoveryTimeMs.high === null) return undefined;
-
-  const failures = findings.filter(({ isExcused, outcome }) => outcome === "failed" || isExcused);
-  if (failures.some(isAboutLostData)) return "lost-data";
-  if (failures.some(isAboutDeadService) || findings.some(({ reason }) => reason === "stays-down")) {
-    return "dead-service";
-  }
-  return findings.some(({ reason }) => reason === "new-volume") ? "new-volume" : undefined;
+/** Whether the finding is about the user's application, and not about the cluster around it. */
+export function isAboutApplication({ checkId, failedPart }: Finding): boolean {
+  return APPLICATION_CHECKS.has(checkId) || failedPart === "application";
 }
 
 /** The user's own checks may be about the data, too. */
@@ -84,11 +78,10 @@ const PROOF_OF_RECOVERY: ReadonlySet<CheckId> = new Set([
 ]);
 
 /** Whether checks that passed show that the cluster works again after an outage, and has the data that had to survive. */
-export function hasComeBack(result: DrillResult): boolean {
+export function hasProofOfRecovery(result: DrillResult): boolean {
   const { control, criteria, findings, timeline, troubles: failureStates } = result;
   const hadOutage = control === "none" && (timeline.firstFailureAtMs ?? timeline.detectedAtMs) !== null;
-  const isHealthy = failureStates === undefined && defectOfRecovery(result) === undefined;
-  if (!hadOutage || !isHealthy || criteria.recoveryPoint === "nothing") return false;
+  if (!hadOutage || failureStates !== undefined || criteria.recoveryPoint === "nothing") return false;
 
   const proofs = findings.filter(({ checkId, outcome }) => PROOF_OF_RECOVERY.has(checkId) && outcome !== "skipped");
   const checkIds = new Set(proofs.map(({ checkId }) => checkId));

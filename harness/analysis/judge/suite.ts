@@ -128,7 +128,7 @@ function judgeDrill(
     ...findRunbookChange(runs, allRuns),
   ];
 
-  const runsMeantToRecover = runs.filter((run) => run.control === "none" && !run.expectsFailure && run.runId !== null);
+  const runsMeantToRecover = runs.filter(isMeantToRecover);
 
   return {
     ...drill,
@@ -138,6 +138,11 @@ function judgeDrill(
     lostWrites: worstLoss(runsMeantToRecover),
     runs: attempts,
   };
+}
+
+/** Whether the run counts towards its drill's recovery time and data loss. */
+export function isMeantToRecover({ control, expectsFailure, runId }: RunRecord): boolean {
+  return control === "none" && !expectsFailure && runId !== null;
 }
 
 function outcomeOfDrill(runs: readonly RunRecord[], reasons: readonly Reason[]): SuiteDrill["outcome"] {
@@ -153,7 +158,9 @@ function worstLoss(runs: readonly RunRecord[]): SuiteDrill["lostWrites"] {
   const ranges = runs.flatMap(({ lostWrites }) => lostWrites ?? []);
   if (ranges.length === 0 || ranges.length < runs.length) return null;
 
-  return { low: Math.max(...ranges.map(({ low }) => low)), high: Math.max(...ranges.map(({ high }) => high)) };
+  const low = Math.max(...ranges.map((range) => range.low));
+  const high = Math.max(...ranges.map((range) => range.high));
+  return ranges.some(({ isLowerBound }) => isLowerBound) ? { low, high, isLowerBound: true } : { low, high };
 }
 
 function findFailedMembers(runs: readonly RunRecord[]): readonly Reason[] {

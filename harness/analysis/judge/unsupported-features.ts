@@ -1,15 +1,19 @@
 /** Verifies a store's list of unsupported features. A feature that the ledger shows in use counts as supported. */
 import { memoize } from "../../core/index.ts";
-import type { Ledger, LedgerEntry, MemberStatus, StoreFeature } from "../../ledger/index.ts";
+import { hostName, type Ledger, type LedgerEntry, type MemberStatus, type StoreFeature } from "../../ledger/index.ts";
 
-type MarkUsed = (feature: StoreFeature, proof: string) => void;
+/** With a node, `proof` says what that node did. */
+type MarkUsed = (feature: StoreFeature, proof: string, node?: string) => void;
 
 /** Returns the features that the store lacks, and a message for each one declared unsupported but seen in use. */
 export const unsupportedFeaturesOf = memoize((ledger: Ledger) => {
   const unsupported = { ...ledger.header.spec.store.unsupported };
   const contradictions: string[] = [];
-  const markUsed = (feature: StoreFeature, proof: string): void => {
-    if (feature in unsupported) contradictions.push(`The store is declared to lack ${feature}, and ${proof}.`);
+  const markUsed: MarkUsed = (feature, proof, node) => {
+    if (!(feature in unsupported)) return;
+
+    const clause = node === undefined ? proof : `${hostName(ledger, node)} ${proof}`;
+    contradictions.push(`The store is declared to lack ${feature}, and ${clause}.`);
     delete unsupported[feature];
   };
 
@@ -35,9 +39,9 @@ function markFeaturesUsedBy(entry: LedgerEntry, markUsed: MarkUsed): void {
     entry.kind === "read-back" &&
     entry.items.some(({ revision, version }) => revision !== null || version !== null)
   ) {
-    markUsed("revisions", `${entry.node} holds keys with them`);
+    markUsed("revisions", "holds keys with them", entry.node);
   }
-  if (entry.kind === "read-back-end" && entry.stateHash !== null) markUsed("state-hash", `${entry.node} reported one`);
+  if (entry.kind === "read-back-end" && entry.stateHash !== null) markUsed("state-hash", "reported one", entry.node);
   if (entry.kind === "watch-open" && entry.opened) markUsed("watches", "one was opened");
 
   if ("statuses" in entry) markFeaturesReportedBy(entry.statuses, markUsed);
@@ -45,13 +49,13 @@ function markFeaturesUsedBy(entry: LedgerEntry, markUsed: MarkUsed): void {
 
 function markFeaturesReportedBy(statuses: readonly MemberStatus[], markUsed: MarkUsed): void {
   for (const status of statuses) {
-    if (status.revision !== null) markUsed("revisions", `${status.node} reported one`);
-    if (status.clusterId !== null) markUsed("cluster-id", `${status.node} reported one`);
-    if (status.alarms !== null) markUsed("alarms", `${status.node} reported them`);
-    if (status.quotaBytes !== null) markUsed("quota", `${status.node} reported one`);
-    if (status.stateHash !== null) markUsed("state-hash", `${status.node} reported one`);
+    if (status.revision !== null) markUsed("revisions", "reported one", status.node);
+    if (status.clusterId !== null) markUsed("cluster-id", "reported one", status.node);
+    if (status.alarms !== null) markUsed("alarms", "reported them", status.node);
+    if (status.quotaBytes !== null) markUsed("quota", "reported one", status.node);
+    if (status.stateHash !== null) markUsed("state-hash", "reported one", status.node);
     if (status.members?.some(({ clientUrls, name }) => name !== "" || clientUrls.length > 0)) {
-      markUsed("member-names", `${status.node} reported some`);
+      markUsed("member-names", "reported some", status.node);
     }
   }
 }

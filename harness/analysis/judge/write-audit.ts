@@ -64,7 +64,7 @@ export function auditWrites(ledger: Ledger, timeline: Timeline, nodes: readonly 
   };
 
   const fullyReadMembers = isWorkloadValid ? memberReadBacks.filter((member) => member.complete) : [];
-  const analysis = analyzeKeys(fullyReadMembers, facts);
+  const analysis = analyzeKeys(ledger, fullyReadMembers, facts);
   const rollback = createRollbackChecks(ledger, timeline, fullyReadMembers, facts);
   const lostWrites = classifyLosses(analysis, recoveryPoint, rollback);
   const wasRolledBackByWrite = new Map(lostWrites.map((loss) => [loss.write, loss.afterRecoveryPoint]));

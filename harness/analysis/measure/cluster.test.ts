@@ -3,7 +3,7 @@ import { entriesOf, healthyLedger, NODES } from "../../../fixtures/ledgers/build
 import type { ClusterProbeEntry, ListedMember, MemberStatus } from "../../ledger/index.ts";
 import { clusterProblems, hashesAreComparable, missingFields } from "./cluster.ts";
 
-const expected = { unsupported: {} as const, nodes: NODES, voters: 3 };
+const expected = { unsupported: {} as const, nodes: NODES, voters: 3, hostOf: (node: string) => node };
 const good = entriesOf(healthyLedger(), "cluster-probe")[0] as ClusterProbeEntry;
 
 /** The good probe with one node's view changed. */

@@ -2,6 +2,7 @@
 import { plural } from "../../core/index.ts";
 import {
   entriesOf,
+  hostName,
   type ClusterProbeEntry,
   type EntryOf,
   type Ledger,
@@ -13,10 +14,13 @@ import {
 export interface ClusterExpectation extends SteadyStateSpec {
   readonly nodes: readonly string[];
   readonly unsupported: UnsupportedFeatures;
+  /** Names a node in a problem. */
+  readonly hostOf: (node: string) => string;
 }
 
 /** Lists the health problems that a probe shows. A missing leader is a problem; other missing fields are ignored. */
 export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpectation): readonly string[] {
+  const { hostOf } = expected;
   const problems: string[] = [];
   const statuses = new Map(probe.statuses.map((status) => [status.node, status]));
   const replies: MemberStatus[] = [];
@@ -26,13 +30,13 @@ export function clusterProblems(probe: ClusterProbeEntry, expected: ClusterExpec
       replies.push(status);
     } else {
       const reason = status?.reason ?? null;
-      problems.push(reason === null ? `${node} does not answer` : `${node} does not answer: ${reason}`);
+      problems.push(reason === null ? `${hostOf(node)} does not answer` : `${hostOf(node)} does not answer: ${reason}`);
     }
   }
 
   for (const status of probe.statuses) {
     if (status.answered && !expected.nodes.includes(status.node)) {
-      problems.push(`${status.node} answers but is not a member`);
+      problems.push(`${hostOf(status.node)} answers but is not a member`);
     }
   }
   if (replies.length === 0) return problems;
@@ -58,7 +62,9 @@ function disagreements(replies: readonly MemberStatus[]): readonly string[] {
 }
 
 /** Lists the fields that members did not report. A probe that lacks any is neither healthy nor unhealthy. */
-export function missingFields(probe: ClusterProbeEntry, { unsupported, nodes }: ClusterExpectation): readonly string[] {
+export function missingFields(probe: ClusterProbeEntry, expected: ClusterExpectation): readonly string[] {
+  const { hostOf, nodes, unsupported } = expected;
+
   return probe.statuses.flatMap((status) => {
     if (!status.answered || !nodes.includes(status.node)) return [];
 
@@ -67,7 +73,7 @@ export function missingFields(probe: ClusterProbeEntry, { unsupported, nodes }: 
     if (status.memberId === null) unreportedFields.push("its own id");
     if (status.alarms === null && unsupported.alarms === undefined) unreportedFields.push("its alarms");
     if (status.members === null) unreportedFields.push("its member list");
-    return unreportedFields.map((field) => `${status.node} does not report ${field}`);
+    return unreportedFields.map((field) => `${hostOf(status.node)} does not report ${field}`);
   });
 }
 
@@ -84,30 +90,31 @@ export function statusOf(
   return probe?.statuses.find((status) => status.node === node);
 }
 
-function statusProblems(status: MemberStatus, { unsupported, voters }: ClusterExpectation): readonly string[] {
-  const { node, members } = status;
+function statusProblems(status: MemberStatus, { hostOf, unsupported, voters }: ClusterExpectation): readonly string[] {
+  const { members } = status;
+  const host = hostOf(status.node);
   const problems: string[] = [];
   // A member reports its leader together with its ids. If the ids are missing too, the status is just incomplete.
   const hasClusterId = status.clusterId !== null || unsupported["cluster-id"] !== undefined;
-  if (status.leaderId === null && hasClusterId && status.memberId !== null) problems.push(`${node} has no leader`);
+  if (status.leaderId === null && hasClusterId && status.memberId !== null) problems.push(`${host} has no leader`);
   if (status.alarms !== null && status.alarms.length > 0) {
-    problems.push(`${node} has alarms: ${status.alarms.join(", ")}`);
+    problems.push(`${host} has alarms: ${status.alarms.join(", ")}`);
   }
   if (members === null) return problems;
-  if (members.length !== voters) problems.push(`${node} lists ${plural(members.length, "member")}, not ${voters}`);
+  if (members.length !== voters) problems.push(`${host} lists ${plural(members.length, "member")}, not ${voters}`);
   const learners = members.filter((member) => member.isLearner);
-  if (learners.length > 0) problems.push(`${node} lists ${plural(learners.length, "learner")}`);
+  if (learners.length > 0) problems.push(`${host} lists ${plural(learners.length, "learner")}`);
   const storeHasMemberNames = unsupported["member-names"] === undefined;
   const neverStarted = members.filter((member) => storeHasMemberNames && member.name === "");
   if (neverStarted.length > 0) {
-    problems.push(`${node} lists ${plural(neverStarted.length, "member")} that never started`);
+    problems.push(`${host} lists ${plural(neverStarted.length, "member")} that never started`);
   }
 
   const ids = new Set(members.map((member) => member.memberId));
-  if (ids.size !== members.length) problems.push(`${node} lists the same member id twice`);
-  if (status.memberId !== null && !ids.has(status.memberId)) problems.push(`${node} is not in its own member list`);
+  if (ids.size !== members.length) problems.push(`${host} lists the same member id twice`);
+  if (status.memberId !== null && !ids.has(status.memberId)) problems.push(`${host} is not in its own member list`);
   if (status.leaderId !== null && !ids.has(status.leaderId)) {
-    problems.push(`${node} reports a leader that is not in its member list`);
+    problems.push(`${host} reports a leader that is not in its member list`);
   }
 
   return problems;
@@ -138,12 +145,15 @@ function allEqual(values: readonly (string | null)[]): boolean {
   return new Set(values.filter((value) => value !== null)).size <= 1;
 }
 
-export type NodeInfo = Pick<EntryOf<"node">, "node" | "peerUrl" | "initialRole">;
+export interface NodeInfo extends Pick<EntryOf<"node">, "node" | "peerUrl" | "initialRole"> {
+  /** What sentences call the node. Default: its own name. */
+  readonly host?: string;
+}
 
 export function nodeInfosOf(ledger: Ledger): readonly NodeInfo[] {
-  return entriesOf(ledger, "node").filter(
-    ({ node }, index, entries) => entries.findIndex((other) => other.node === node) === index,
-  );
+  return entriesOf(ledger, "node")
+    .filter(({ node }, index, entries) => entries.findIndex((other) => other.node === node) === index)
+    .map(({ initialRole, node, peerUrl }) => ({ node, peerUrl, initialRole, host: hostName(ledger, node) }));
 }
 
 /** The nodes, with the addresses that they had at that time. */

@@ -6,6 +6,7 @@ export * from "./blind-spots.ts";
 export * from "./cluster.ts";
 export * from "./downtime.ts";
 export { MAX_HOLD_GAP_MS } from "./hold.ts";
+export * from "./hopeless-waits.ts";
 export * from "./known-commands.ts";
 export * from "./last-change.ts";
 export * from "./load.ts";

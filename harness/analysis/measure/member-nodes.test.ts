@@ -47,7 +47,12 @@ function probeOf(answering: readonly string[], listed: readonly ListedMember[]):
 }
 const list = (...nodes: readonly string[]): readonly ListedMember[] => nodes.map(member);
 const problemsOf = (probe: ClusterProbeEntry): readonly string[] =>
-  clusterProblems(probe, { voters: 3, unsupported: {}, nodes: memberNodes(probe.statuses, NODE_INFOS) ?? [] });
+  clusterProblems(probe, {
+    voters: 3,
+    unsupported: {},
+    nodes: memberNodes(probe.statuses, NODE_INFOS) ?? [],
+    hostOf: (node) => node,
+  });
 
 describe("memberNodes", () => {
   test("returns the nodes of the listed members, including spares", () => {

@@ -1,5 +1,11 @@
 /** Gives a bystander cluster (e.g. a separate etcd for events) a ledger of its own, so that the usual checks apply. */
-import type { SecondClusterCheckSpec, DrillSpec, Ledger, LedgerEntry } from "../../ledger/index.ts";
+import {
+  hostNamesOf,
+  type SecondClusterCheckSpec,
+  type DrillSpec,
+  type Ledger,
+  type LedgerEntry,
+} from "../../ledger/index.ts";
 
 export function secondClusterSpec(
   spec: DrillSpec,
@@ -20,9 +26,15 @@ export function secondClusterSpec(
 const RUN_WIDE_ENTRY_KINDS: ReadonlySet<LedgerEntry["kind"]> = new Set(["phase", "end", "processor-wait"]);
 
 /** Builds the ledger of a cluster that the drill must not harm. Omits runbook steps, so all failed probes count. */
-export function secondClusterLedger({ entries, header, tornTail }: Ledger, check: SecondClusterCheckSpec): Ledger {
+export function secondClusterLedger(ledger: Ledger, check: SecondClusterCheckSpec): Ledger {
+  const { entries, header, tornTail } = ledger;
+
+  // The new ledger has no roles, so a host that is mapped to a role must be mapped to its node.
+  const hosts = Array.from(hostNamesOf(ledger), ([machine, name]) => ({ machine, name }));
+  const runbook = header.runbook && { ...header.runbook, hosts };
+
   return {
-    header: { ...header, spec: secondClusterSpec(header.spec, check) },
+    header: { ...header, runbook, spec: secondClusterSpec(header.spec, check) },
     entries: entries.flatMap((entry): readonly LedgerEntry[] => {
       if (entry.kind === "second-cluster") {
         return entry.cluster === check.cluster && entry.entry.kind !== "process" ? [entry.entry] : [];

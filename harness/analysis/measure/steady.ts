@@ -58,8 +58,9 @@ export interface SteadyOptions {
 
 /** Tracks steady state from probes sent no earlier than `notBeforeMs` and the fault's end. */
 export function steadyTracker(spec: SteadySpec, nodeInfos: readonly NodeInfo[], options: SteadyOptions): SteadyTracker {
+  const hostOf = (node: string): string => nodeInfos.find((info) => info.node === node)?.host ?? node;
   const serviceStreams = new Map(
-    nodeInfos.map(({ node }) => [node, new ProbeStream(`writes through ${node}`, spec.serviceProbe)] as const),
+    nodeInfos.map(({ node }) => [node, new ProbeStream(`writes through ${hostOf(node)}`, spec.serviceProbe)] as const),
   );
   const clusterProbes = new ProbeStream("the cluster probe", spec.clusterProbe);
   let members = startingNodes(nodeInfos);
@@ -111,7 +112,7 @@ export function steadyTracker(spec: SteadySpec, nodeInfos: readonly NodeInfo[], 
 
   function observeServiceProbe({ atMs, isInOrder, node, ok, reason, sentAtMs }: ServiceProbeEntry): void {
     const errors =
-      ok === true ? [] : [`a write through ${node} was not acknowledged: ${reason ?? "no reason is recorded"}`];
+      ok === true ? [] : [`a write through ${hostOf(node)} was not acknowledged: ${reason ?? "no reason is recorded"}`];
     addSample(serviceStreams.get(node), { sentAtMs, atMs, errors, missing: [], hashesComparable: false, isInOrder });
   }
 
@@ -123,7 +124,7 @@ export function steadyTracker(spec: SteadySpec, nodeInfos: readonly NodeInfo[], 
     }
 
     const nodes = reportedMembers ?? members;
-    const expected = { ...spec.steadyState, unsupported, nodes };
+    const expected = { ...spec.steadyState, unsupported, nodes, hostOf };
     const errors = clusterProblems(probe, expected);
     const missing = missingFields(probe, expected);
     const isTolerated = options.toleratesIncompleteProbe === true && wasLastProbeHealthy;

@@ -14,16 +14,19 @@ import {
 } from "allure-js-commons";
 import { createStepResult, createTestResult, FileSystemWriter, md5, type Writer } from "allure-js-commons/sdk/reporter";
 import { OUTCOMES_WORST_FIRST, type Outcome } from "../../core/index.ts";
-import type { DrillResult } from "../judge/index.ts";
-import type { EnvironmentRecord, Ledger, StepEntry } from "../../ledger/index.ts";
+import { figuresOf, type DrillResult } from "../judge/index.ts";
+import { hostName, type EnvironmentRecord, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { stepOutcome } from "./steps.ts";
-import { ciOutcome, detailsOf, type RunReport } from "./run-report.ts";
+import { ciOutcome, detailsOf, figureFacts, type RunReport } from "./run-report.ts";
 import { mdEscape } from "./markdown.ts";
 import { escapeControls, escapeLine, escapeOutput } from "./escape.ts";
 import { unwritableReportError } from "./files.ts";
 
 /** Allure's plugins for CI systems look for a folder of this name. */
 export const ALLURE_FOLDER = "allure-results";
+
+/** The label that has a test's exact outcome, since several outcomes share a status. */
+export const OUTCOME_LABEL = "outcome";
 
 /** Allure has no inconclusive status. Such runs map to `broken`, which neither passes nor blames the runbook. */
 const ALLURE_STATUS_BY_OUTCOME: Readonly<Record<Outcome | "skipped", Status>> = {
@@ -74,20 +77,21 @@ export function addRunToAllure(
       const output = escapeOutput(entry.outputTail);
       const fileName = `${test.uuid}-${index + 1}-attachment.txt`;
       const attachments = output === "" ? [] : [attachFile("output", ContentType.TEXT, fileName, output)];
-      return { ...allureStep(entry, result), attachments };
+      return { ...allureStep(ledger, entry, result), attachments };
     });
   const attachments = [attachFile("report.html", ContentType.HTML, `${test.uuid}-attachment.html`, html)];
   writer.writeResult({ ...test, steps, attachments });
   writer.writeEnvironmentInfo(environmentInfo(result.environment));
 }
 
-/** Builds the Allure test of one run, without steps. As in junit.xml, the test's duration is the recovery time. */
+/** Builds the Allure test of one run, without steps. As in junit.xml, the test's duration is the recovery time, if there is one. */
 function allureTestOfRun(report: RunReport): TestResult {
   const { problems, result, summary } = report;
-  const { environment, measurements, seed, system, timeline } = result;
+  const { environment, seed, system, timeline } = result;
   const startMs = timeline.injectedAtMs ?? 0;
-  const { high } = measurements.recoveryTimeMs;
-  const runDurationMs = Object.values(measurements.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
+  const { conditions, recovery } = figuresOf(result);
+  const runDurationMs = Object.values(conditions.timeSpentMs).reduce((sum, ms) => sum + ms, 0);
+  const endMs = recovery.state === "recovered" ? startMs + recovery.timeMs.high : runDurationMs;
   const versions = (result.serverVersions ?? environment.programs)
     .map(({ name, version }) => `${name} ${version}`)
     .join(", ");
@@ -96,17 +100,21 @@ function allureTestOfRun(report: RunReport): TestResult {
   const reasons = [summary, ...detailsOf(report), ...problemLines];
   const identity = { id: result.runId, name: allureTestNameOf(result) };
 
+  const test = allureTestWithOutcome(identity, ciOutcome(result, result), reasons);
+  const parameters = [
+    ...figureFacts(report).map(({ label, value }) => ({ name: label, value })),
+    { name: "seed", value: String(seed) },
+    { name: "versions", value: versions },
+  ];
+
   return {
-    ...allureTestWithOutcome(identity, ciOutcome(result, result), reasons),
+    ...test,
     description: `${mdEscape(result.title)}. A pass proves ${mdEscape(result.proves)}.\n\n${mdEscape(summary)}`,
     start: toEpochMs(result, startMs),
-    stop: toEpochMs(result, high === null ? runDurationMs : startMs + high),
-    labels: [{ name: LabelName.SUITE, value: escapeLine(system) }],
-    // Exclude the seed and the versions from Allure's history id, so that all runs of a drill share one history.
-    parameters: [
-      { name: "seed", value: String(seed), excluded: true },
-      { name: "versions", value: escapeLine(versions), excluded: true },
-    ],
+    stop: toEpochMs(result, endMs),
+    labels: [...test.labels, { name: LabelName.SUITE, value: escapeLine(system) }],
+    // Exclude them from Allure's history id, so that all runs of a drill share one history.
+    parameters: parameters.map(({ name, value }) => ({ name, value: escapeLine(value), excluded: true })),
   };
 }
 
@@ -126,6 +134,7 @@ export function allureTestWithOutcome(
     testCaseId: caseId,
     stage: Stage.FINISHED,
     status: ALLURE_STATUS_BY_OUTCOME[outcome],
+    labels: [{ name: OUTCOME_LABEL, value: outcome }],
     statusDetails: { message: escapeControls(`${outcome}: ${reasons.join("\n")}`) },
   };
 }
@@ -135,10 +144,10 @@ function allureTestNameOf({ control, drillId, runbookKind }: DrillResult): strin
   return runbookKind === "as-written" ? drillId : `${drillId} (${runbookKind} runbook)`;
 }
 
-function allureStep(entry: StepEntry, result: DrillResult): StepResult {
+function allureStep(ledger: Ledger, entry: StepEntry, result: DrillResult): StepResult {
   const { ok, text } = stepOutcome(entry);
   const didRun = entry.status !== "skipped" && entry.status !== "not-chosen";
-  const nodeNote = entry.node === null ? "" : ` on ${entry.node}`;
+  const nodeNote = entry.node === null ? "" : ` on ${hostName(ledger, entry.node)}`;
   const failureNote = ok ? "" : ` (${text})`;
 
   const step: StepResult = {

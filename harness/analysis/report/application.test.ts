@@ -38,7 +38,7 @@ test("confirms no recovery time if the run ends during the application's hold pe
   const { facts, result } = runReport(ledger, judge(ledger));
 
   expect(verdictOf(ledger)).toMatch(/Recovery time +not confirmed \(.* orders was not seen to keep working for 45s/);
-  expect(facts).toContainEqual({ label: "full recovery", value: expect.stringMatching(/^not confirmed/) });
+  expect(facts.map(({ label }) => label)).not.toContain("full recovery");
   expect(result.objectives[0]).toMatchObject({ id: "rto", met: null });
 });
 

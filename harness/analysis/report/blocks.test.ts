@@ -26,7 +26,9 @@ function linesByBlock({ blocks }: RunReport): readonly (readonly number[])[] {
 
 test("gives each cause its own line, fix and waiver", () => {
   expect(renderCause(REPORT)).toMatchInlineSnapshot(`
-    "The cluster and its data came back, but watches missed 120 acknowledged writes because of a revision rollback.
+    "The cluster and its data came back, but the restore caused a revision rollback in etcd.
+
+      Watches missed 120 acknowledged writes because of a revision rollback.
 
       Problem 1 of 2
 
@@ -45,12 +47,13 @@ test("gives each cause its own line, fix and waiver", () => {
           |   --data-dir /var/lib/etcd
           | ^ restored without a revision bump
 
-      In this drill, the backup was 6.4 s and 319 revisions old at the time of the fault. Restoring a fresh one hides the problem, because etcd soon reaches its old revision again.
+      In this drill, the backup was 6.4 s and 319 revisions old at the time of the fault.
+      Restoring a fresh one hides the problem, because etcd soon reaches its old revision again.
 
       help: Restore with --bump-revision 1000000000 --mark-compacted.
             If all your clients restart their watches, add \`revisions: may-go-back\` under \`promises:\` in etcd-restore.plan.yaml.
 
-      Problem 2 of 2. n1: every user can now read the data in /tmp/restore.db.
+      Problem 2 of 2. On n1, every user can now read the data in /tmp/restore.db.
 
       etcd-restore.md
        48 | sudo install -m 644 "$SNAP" /tmp/restore.db
@@ -58,10 +61,9 @@ test("gives each cause its own line, fix and waiver", () => {
       ran | for h in n2 n3; do scp /tmp/restore.db $h:/tmp/restore.db; done
           | ^ lines 48 and 49 gave other users access
 
-      help: At the end, run chmod go-rwx /tmp/restore.db.
+      help: At the end, run chmod go-rwx /tmp/restore.db on n1, n2 and n3.
             If you intend this change, add \`settings: [ /tmp/restore.db ]\` under \`promises:\` in etcd-restore.plan.yaml."
   `);
-  expect(REPORT).toMatchObject({ explanation: [], advice: [] });
 });
 
 test.for([renderSummary, renderJunit])("keeps the causes apart in %o", (render) => {
@@ -123,10 +125,11 @@ test.for([
   expect(linesByBlock(reportOf(await readRecording(name)))).toEqual(lines);
 });
 
-test("repeats the headline as the title of a block that does not follow it", async () => {
-  const { blocks, headline } = reportOf(await readRecording("each-member-fails-differently"));
+test("gives a title to each block but the one that continues the headline", async () => {
+  const { blocks, explanation } = reportOf(await readRecording("each-member-fails-differently"));
 
-  expect(blocks[1]?.title).toBe(headline);
+  expect(blocks.map(({ title }) => title === undefined)).toEqual([true, false, false]);
+  expect(explanation).not.toContain(blocks[2]?.title);
 });
 
 test("keeps a stop for a missing program apart from a mistake at another line", () => {

@@ -1,14 +1,13 @@
 /** Splits a failure into blocks, one for each cause. */
 import { unique } from "../../core/index.ts";
 import type { Cause, DrillResult, Finding, SourceLocation } from "../judge/index.ts";
-import { entriesOf, type Ledger } from "../../ledger/index.ts";
+import { listHosts, type Ledger } from "../../ledger/index.ts";
 import { quoteLastWriteError } from "./application.ts";
-import { conditionOf, describeHowToRecover, describeQuote } from "./causes.ts";
-import { describeStates, describeUnexplainedChecks } from "./failure.ts";
+import { conditionOf, describeQuote, findCauseOfStop, hasLocation, stateBehindStop } from "./causes.ts";
+import { describeUnexplainedChecks, sentencesIn } from "./failure.ts";
 import { toSentence } from "./format.ts";
 import { frameOf } from "./frame.ts";
-import { hasSentence, plainText, sentencesOf } from "./plain-text.ts";
-import { locationOfStep, type FailedStep } from "./steps.ts";
+import type { FailedStep } from "./steps.ts";
 import { explainOutageByTerm } from "./term-rollback.ts";
 import { describeWaivers, waiversWithoutCause } from "./waivers.ts";
 
@@ -32,8 +31,8 @@ interface Failure {
   readonly failedStep: FailedStep | null;
   /** The checks that decided the outcome. */
   readonly problems: readonly Finding[];
-  /** The headline and the sentences that belong to it, which are not repeated. */
-  readonly opening: string;
+  /** The sentences that the headline has used, which are not repeated. */
+  readonly used: readonly string[];
 }
 
 interface SplitFailure {
@@ -46,30 +45,35 @@ const EMPTY_BLOCK: FailureBlock = { title: undefined, locations: [], frame: [], 
 
 /** Gives each cause its block. The block of a stop comes first, because the headline is about the stop. */
 export function splitFailure(failure: Failure): SplitFailure {
-  const { ledger, opening, problems, result } = failure;
+  const { ledger, problems, result, used } = failure;
   const { main, others } = blocksOf(failure);
   const blocks = [...main, ...others];
 
-  const shown = [opening, ...blocks.flatMap(linesOfBlock)].join("\n");
-  const isNew = (sentence: string): boolean => !hasSentence(shown, sentence);
-  const states = describeStates(result, shown).filter(isNew);
-  const checks = describeUnexplainedChecks(result, problems).filter(isNew);
-  checks.push(...quoteLastWriteError(ledger, result, [shown, ...checks].join("\n")));
-
-  // After a stop, the next thing to look at is the failed command.
-  const needsHelp = result.stop === undefined && main.every(({ help }) => help.length === 0);
-  const recoveryHelp = needsHelp ? describeHowToRecover(result.troubles?.slice(0, 1)) : [];
+  const shown = new Set([...used, ...blocks.flatMap(({ explanation, title }) => [title ?? [], explanation].flat())]);
+  const states = describeStates(failure, shown);
+  const checks = describeUnexplainedChecks(result, problems).filter((sentence) => !shown.has(sentence));
+  checks.push(...quoteLastWriteError(ledger, result, problems));
 
   // The members' states belong to a block only if no other block can account for them.
   const [onlyMain] = main.length === 1 ? main : [];
-  if (onlyMain !== undefined) {
-    const explanation = unique([...states, ...onlyMain.explanation]);
-    const block = { ...onlyMain, explanation, help: [...onlyMain.help, ...recoveryHelp] };
-    return { blocks: [block, ...others], explanation: checks };
-  }
+  if (onlyMain === undefined) return { blocks, explanation: unique([...states, ...checks]) };
 
-  const stateBlocks = main.length === 0 && recoveryHelp.length > 0 ? [{ ...EMPTY_BLOCK, help: recoveryHelp }] : [];
-  return { blocks: [...stateBlocks, ...blocks], explanation: unique([...states, ...checks]) };
+  const explanation = unique([...states, ...onlyMain.explanation]);
+  return { blocks: [{ ...onlyMain, explanation }, ...others], explanation: checks };
+}
+
+/** Of a state that the verdict has named already, only the member's error is added, unless the code frame has it. */
+function describeStates({ failedStep, ledger, result }: Failure, shown: ReadonlySet<string>): readonly string[] {
+  const stateInFrame = failedStep === null ? undefined : stateBehindStop(ledger, result, failedStep.step);
+  const states = result.troubles ?? [];
+
+  return states.flatMap((state) => {
+    const isNamed = shown.has(conditionOf(state));
+    if (state === stateInFrame) return isNamed ? [] : conditionOf(state);
+
+    const hosts = states.length > 1 ? listHosts(ledger, state.nodes) : undefined;
+    return isNamed ? (describeQuote(state, hosts) ?? []) : state.summary;
+  });
 }
 
 /** Numbers the titles if there are several blocks. */
@@ -95,11 +99,11 @@ export function linesOfBlock(block: FailureBlock): readonly string[] {
 
 /** `main` has the stop, and the causes that come before any side effect. */
 function blocksOf(failure: Failure): Record<"main" | "others", readonly FailureBlock[]> {
-  const { failedStep, ledger, opening, result } = failure;
+  const { failedStep, ledger, result, used } = failure;
   const main: FailureBlock[] = [];
   const others: FailureBlock[] = [];
 
-  const causeOfStop = findCauseOfStop(failure);
+  const causeOfStop = failedStep === null ? undefined : findCauseOfStop(ledger, result, failedStep);
   if (failedStep !== null) main.push(blockOfStop(failure, failedStep, causeOfStop));
 
   for (const cause of result.causes ?? []) {
@@ -107,7 +111,7 @@ function blocksOf(failure: Failure): Record<"main" | "others", readonly FailureB
 
     // Only the first block continues the headline. Any other must make sense by itself.
     const isFirst = main.length + others.length === 0;
-    const block = blockOfCause(isFirst ? failure : { ...failure, opening: "" }, cause, null);
+    const block = blockOfCause(isFirst ? failure : { ...failure, used: [] }, cause, null);
 
     const group = cause.isSideEffect || others.length > 0 ? others : main;
     group.push(block);
@@ -117,7 +121,7 @@ function blocksOf(failure: Failure): Record<"main" | "others", readonly FailureB
   if (termRollback !== undefined) others.unshift({ ...EMPTY_BLOCK, ...termRollback });
 
   for (const { promises, summary } of waiversWithoutCause(result)) {
-    const texts = titleAndExplanation(sentencesOf(plainText(summary)), opening);
+    const texts = titleAndExplanation(sentencesIn({ summary }), used);
     const block = { ...EMPTY_BLOCK, ...texts, help: describeWaivers(ledger, result, promises) };
 
     // A block without a title continues the headline.
@@ -126,29 +130,6 @@ function blocksOf(failure: Failure): Record<"main" | "others", readonly FailureB
   }
 
   return { main, others };
-}
-
-/** The mistake at the failed step itself, or else an earlier one that has left a member unhealthy. */
-function findCauseOfStop({ failedStep, ledger, result }: Failure): Cause | undefined {
-  if (failedStep === null) return undefined;
-
-  const candidates = (result.causes ?? []).filter(({ isSideEffect }) => !isSideEffect);
-  const atStop = candidates.find(({ places }) => hasLocation(places, failedStep.location));
-  if (atStop !== undefined) return atStop;
-
-  // A step that has missed a dependency would also have failed without a mistake at another line.
-  if (result.stop?.hint !== undefined || result.troubles === undefined) return undefined;
-
-  const earlierLocations = entriesOf(ledger, "step")
-    .filter(({ startMs }) => startMs !== null && startMs < (failedStep.step.endMs ?? Infinity))
-    .map((step) => locationOfStep(ledger, step));
-  return candidates.find(
-    ({ places }) => places.length === 0 || places.some((place) => hasLocation(earlierLocations, place)),
-  );
-}
-
-function hasLocation(locations: readonly SourceLocation[], { file, line }: SourceLocation): boolean {
-  return locations.some((location) => location.file === file && location.line === line);
 }
 
 function blockOfStop(failure: Failure, failedStep: FailedStep, cause: Cause | undefined): FailureBlock {
@@ -167,40 +148,31 @@ function blockOfStop(failure: Failure, failedStep: FailedStep, cause: Cause | un
 }
 
 function blockOfCause(failure: Failure, cause: Cause, failedStep: FailedStep | null): FailureBlock {
-  const { ledger, opening, result } = failure;
+  const { ledger, result, used } = failure;
   const { action, allowedBy = {}, background, fix, places } = cause;
   const frame = frameOf(ledger, { ...result, causes: [cause] }, failedStep);
 
-  const sentences = [...describeEffects(failure, cause)];
+  const sentences = [...sentencesIn(cause)];
   if (places.length === 0) sentences.push(`The runbook ${action}`);
-  if (background !== undefined) sentences.push(background);
+  if (background !== undefined) sentences.push(...sentencesIn({ summary: background }));
 
   const fixes = fix === null ? [] : [toSentence(fix)];
   return {
-    ...titleAndExplanation(sentences, [opening, ...frame].join("\n")),
+    ...titleAndExplanation(sentences, used),
     locations: places,
     frame,
     help: [...fixes, ...describeWaivers(ledger, result, allowedBy)],
   };
 }
 
-function describeEffects({ problems, result }: Failure, { summary }: Cause): readonly string[] {
-  const state = result.troubles?.find((failureState) => failureState.summary === summary);
-  if (state !== undefined) return [conditionOf(state), describeQuote(state)].filter((text) => text !== undefined);
-
-  // The finding about the watches names both the revision rollback and its effect.
-  const isRollback = problems.some(
-    (problem) => problem.checkId === "revision-monotonic" && problem.summary === summary,
-  );
-  const missedWrites = isRollback ? problems.find(({ reason }) => reason === "revision-went-back") : undefined;
-  return sentencesOf(missedWrites?.summary ?? summary);
-}
-
-function titleAndExplanation(sentences: readonly string[], shown: string): Pick<FailureBlock, "explanation" | "title"> {
+function titleAndExplanation(
+  sentences: readonly string[],
+  used: readonly string[],
+): Pick<FailureBlock, "explanation" | "title"> {
   const [first = "", ...others] = unique(sentences);
 
   return {
-    title: hasSentence(shown, first) ? undefined : first,
-    explanation: others.filter((sentence) => !hasSentence(shown, sentence)),
+    title: used.includes(first) ? undefined : first,
+    explanation: others.filter((sentence) => !used.includes(sentence)),
   };
 }

@@ -1,13 +1,10 @@
 /** Words the facts of a failure: the cluster's state, the steps that led there, and what to do. */
-import { docsPath, listOf, unique } from "../../core/index.ts";
+import { docsPath, listOf } from "../../core/index.ts";
 import type { Cause, DrillResult, SourceLocation } from "../judge/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
-import { hasSentence } from "./plain-text.ts";
+import { locationOfStep, type FailedStep } from "./steps.ts";
 
 type FailureState = NonNullable<DrillResult["troubles"]>[number];
-
-/** result.json has the rest. */
-const MAX_OTHER_STEPS = 4;
 
 const HEADING_BY_STATE: Readonly<Record<NonNullable<FailureState["state"]>, string | undefined>> = {
   "outside-unit": "outside-its-unit",
@@ -26,8 +23,10 @@ export function conditionOf({ condition, summary }: FailureState): string {
   return condition ?? summary;
 }
 
-export function describeQuote(state: FailureState | undefined): string | undefined {
-  return state?.quote ? `${state.quoteSource} logged: "${state.quote}"` : undefined;
+/** @param hosts where it was logged, if the context does not say that. */
+export function describeQuote(state: FailureState | undefined, hosts?: string): string | undefined {
+  const source = hosts === undefined ? state?.quoteSource : `${state?.quoteSource} on ${hosts}`;
+  return state?.quote ? `${source} logged: "${state.quote}"` : undefined;
 }
 
 /** The state that made this step fail: the step started a member, which then exited or had no quorum. */
@@ -52,47 +51,42 @@ export function stateBehindStop(
     .find(({ nodes }) => starts.some(({ node }) => nodes.includes(node)));
 }
 
-/**
- * For the reports: the members' errors, the causes with their fixes, other changes, and how to recover.
- * @param shown the text of the verdict, which is not repeated.
- */
-export function adviceOf({ causes = [], troubles: failureStates = [] }: DrillResult, shown = ""): readonly string[] {
-  const unquotedStates = failureStates.filter(({ quote }) => !shown.includes(quote ?? ""));
-  const otherCauses = causes.filter(({ action, fix }) => !hasSentence(shown, fix ?? action));
+/** The mistake at the failed step itself, or else an earlier one that has left a member unhealthy. */
+export function findCauseOfStop(ledger: Ledger, result: DrillResult, failedStep: FailedStep): Cause | undefined {
+  const candidates = (result.causes ?? []).filter(({ isSideEffect }) => !isSideEffect);
+  const atStop = candidates.find(({ places }) => hasLocation(places, failedStep.location));
+  if (atStop !== undefined) return atStop;
 
-  return [
-    ...unquotedStates.flatMap((state) => describeQuote(state) ?? []),
-    ...otherCauses.map((cause) => describeCause(cause) + (cause.fix === null ? "" : ` Fix: ${cause.fix}`)),
-    ...describeOtherSteps(failureStates, causes),
-    ...describeHowToRecover(failureStates).filter((link) => !shown.includes(link)),
-  ];
+  // A step that has missed a dependency would also have failed without a mistake at another line.
+  if (result.stop?.hint !== undefined || result.troubles === undefined) return undefined;
+
+  const earlierLocations = entriesOf(ledger, "step")
+    .filter(({ startMs }) => startMs !== null && startMs < (failedStep.step.endMs ?? Infinity))
+    .map((step) => locationOfStep(ledger, step));
+  return candidates.find(
+    ({ places }) => places.length === 0 || places.some((place) => hasLocation(earlierLocations, place)),
+  );
+}
+
+export function hasLocation(locations: readonly SourceLocation[], { file, line }: SourceLocation): boolean {
+  return locations.some((location) => location.file === file && location.line === line);
+}
+
+/** For a text without code frames: each cause with its lines and its fix. */
+export function describeCausesWithFixes({ causes = [] }: DrillResult): readonly string[] {
+  return causes.map((cause) => describeCause(cause) + (cause.fix === null ? "" : ` Fix: ${cause.fix}`));
 }
 
 export function describeCause({ action, places }: Pick<Cause, "action" | "places">): string {
   return `${describeLocations(places)} ${action}`;
 }
 
-/** Names each line once. These steps have changed a sick member, and may all be sound. */
-function describeOtherSteps(failureStates: readonly FailureState[], causes: readonly Cause[]): readonly string[] {
-  const namedLocations = new Set(causes.flatMap(({ places }) => places.map(describeLocation)));
-  const lines: string[] = [];
-
-  for (const { action, places } of failureStates.flatMap(({ differences }) => differences)) {
-    const names = places.map(describeLocation);
-    if (names.length > 0 && names.every((name) => namedLocations.has(name))) continue;
-
-    for (const name of names) namedLocations.add(name);
-    lines.push(`Since the fault: ${describeLocations(places)} ${action}.`);
-  }
-  return unique(lines).slice(0, MAX_OTHER_STEPS);
-}
-
-export function describeHowToRecover(failureStates: readonly FailureState[] = []): readonly string[] {
+/** Only helps while the cluster is still there: in a pause of `--debug`, or after `--keep`. */
+export function describeHowToRecover({ troubles: failureStates = [] }: DrillResult): readonly string[] {
   const page = docsPath("how-to/bring-a-cluster-back.md");
-  const headings = failureStates.flatMap(({ state }) => (state && HEADING_BY_STATE[state]) ?? []);
-  const anchors = headings.map((heading) => `#${heading}`);
+  const [heading] = failureStates.flatMap(({ state }) => (state && HEADING_BY_STATE[state]) ?? []);
 
-  return anchors.length === 0 ? [] : [`To recover from this state, see ${page}${listOf(anchors)}`];
+  return heading === undefined ? [] : [`To recover from this state, see ${page}#${heading}`];
 }
 
 function describeLocations(places: readonly SourceLocation[]): string {

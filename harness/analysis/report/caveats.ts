@@ -1,10 +1,9 @@
 /** What a run has tolerated, changed or left untested, as labelled rows. */
 import { formatProbed } from "../../core/index.ts";
-import type { DrillResult } from "../judge/index.ts";
+import { figuresOf, type DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { inspectionMsSince } from "../measure/index.ts";
 import { applicationHintsOf } from "./application.ts";
-import { summarizeDrift } from "./changes.ts";
 import { describeToleratedFailures, describeWaitingStarts } from "./departures.ts";
 import type { Fact } from "./facts.ts";
 import { toSentence } from "./format.ts";
@@ -20,7 +19,7 @@ import {
   describeSiteGaps,
   describeSmallerDatabase,
 } from "./site.ts";
-import { describeSkippedPlays, describeStepCoverage } from "./steps.ts";
+import { describeSkippedPlays, describeStepCoverage, hasRunAsWritten } from "./steps.ts";
 import { describeTermRollback } from "./term-rollback.ts";
 
 const MAX_NOTES_IN_VERDICT = 3;
@@ -43,6 +42,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
 
   const always = rowsShownIf(true);
   const inPass = rowsShownIf(outcome === "passed");
+  const inPassWithDepartures = rowsShownIf(outcome === "passed" && !hasRunAsWritten(ledger));
   const inReport = rowsShownIf(false);
 
   return [
@@ -51,7 +51,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...always("hint", applicationHintsOf(ledger, result)),
     ...always("expected", describeExpectedFailure(result)),
     ...inReport("expected", result.expected?.asExpected === true ? result.expected.details : []),
-    ...inPass("commands", isCoverageKnown ? describeStepCoverage(ledger) : []),
+    ...inPassWithDepartures("commands", isCoverageKnown ? describeStepCoverage(ledger) : []),
     ...inPass("commands", describeWaitingStarts(ledger)),
     ...always("commands", describeSkippedPlays(ledger)),
     ...always("tolerated", toleratedFailures),
@@ -62,9 +62,8 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...always("not tested", describeSmallerDatabase(ledger.header.spec, [result])),
     ...inPass("not tested", [...describeNewCluster(result), ...limitsOfPass(ledger, result)]),
     ...inPass("not tested", describeLimitsOfSites(ledger)),
-    ...inPass("drift", summarizeDrift(result)),
-    ...inPass("timing", [...describeAutomaticRestarts(ledger), ...timingRemarksOf(ledger, result)]),
-    ...always("timing", describeInspections(ledger, result)),
+    ...inPass("note", [...describeAutomaticRestarts(ledger), ...timingRemarksOf(ledger, result)]),
+    ...always("note", describeInspections(ledger, result)),
     ...always("note", [
       ...remarksOf(ledger, result),
       ...backupNotes,
@@ -82,7 +81,8 @@ function rowsShownIf(isInVerdict: boolean): (label: string, values: readonly str
   return (label, values) => values.map((value) => ({ label, value, isInVerdict }));
 }
 
-function describeNewCluster({ measurements: { newClusterMs } }: DrillResult): readonly string[] {
+function describeNewCluster(result: DrillResult): readonly string[] {
+  const { newClusterMs } = figuresOf(result).conditions;
   if (newClusterMs === undefined) return [];
 
   return [
@@ -91,9 +91,9 @@ function describeNewCluster({ measurements: { newClusterMs } }: DrillResult): re
   ];
 }
 
-function describeInspections(ledger: Ledger, { measurements }: DrillResult): readonly string[] {
+function describeInspections(ledger: Ledger, result: DrillResult): readonly string[] {
   const durationMs = inspectionMsSince(0, entriesOf(ledger, "inspection"));
-  if (durationMs === 0 || measurements.backupAgeMs === undefined) return [];
+  if (durationMs === 0 || figuresOf(result).conditions.backupAgeMs === undefined) return [];
 
   return [
     `Drillbook's own work, such as reading the backup, delayed the fault by ${formatProbed(durationMs)}. That time does not count against the RPO.`,

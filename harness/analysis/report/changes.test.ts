@@ -30,20 +30,20 @@ test("shows a step's changes as a diff, with one line for all machines and for a
     { kind: "unit-change", atMs: inStepMs, changedAtMs: inStepMs, node: "n1", unit: "app.service", event: "started" },
   );
 
-  expect(diffOfSteps(result).slice(1, 4)).toEqual([
+  expect(diffOfSteps(result, new Map()).slice(1, 4)).toEqual([
     "  ~ n1: /etc/app.conf (root:root 644 → root:root 600)",
     "  - n1, n2: /opt/old (removed)",
     "  + n1: app.service (started)",
   ]);
 });
 
-test("lists what a pass leaves different in every format, but nothing in /tmp", () => {
+test("lists what a pass leaves different in the reports, but nothing in /tmp", () => {
   const { ledger, report, result } = judgeWith(created, { ...created, path: "/tmp/a" });
 
   expect(lastingChanges(result)).toMatchObject([{ name: "/opt/<new>" }]);
-  expect(renderVerdict(report, { color: false, reportFile: null })).toMatch(/Drift +1 path changed/);
-  expect(renderSummary(report)).toContain("Drift</summary>\n\n    + n1: /opt/<new>");
-  // In the step's panel, under Drift, and in the runbook.
+  expect(renderVerdict(report, { color: false, reportFile: null })).not.toContain("/opt");
+  expect(renderSummary(report)).toContain("left changed</summary>\n\n    + n1: /opt/<new>");
+  // In the step's panel, among the lasting changes, and in the runbook.
   expect(renderPage(ledger, result).match(/\+ n1: \/opt\/&[^;]+;new/g)).toHaveLength(3);
 });
 
@@ -51,7 +51,7 @@ test("attributes an automatic restart to no step", () => {
   const start = { kind: "unit-change", atMs: inStepMs, changedAtMs: inStepMs, node: "n1", event: "started" } as const;
   const { result } = judgeWith({ ...start, unit: "app.service", isAutomatic: true });
 
-  expect(diffOfSteps(result).join()).not.toContain("app.service");
+  expect(diffOfSteps(result, new Map()).join()).not.toContain("app.service");
   expect(lastingChanges(result)).toEqual([]);
 });
 
@@ -103,5 +103,5 @@ test("names a gap, and gives no step the changes in it", () => {
   const { report, result } = judgeWith(created, gap);
 
   expect(JSON.stringify(report.caveats)).toContain("files of n1 (there were too many changes to record)");
-  expect(diffOfSteps(result).join()).not.toContain("/opt");
+  expect(diffOfSteps(result, new Map()).join()).not.toContain("/opt");
 });

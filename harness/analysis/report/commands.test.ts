@@ -2,11 +2,10 @@
 import { expect, test } from "vitest";
 import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
 import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { entriesOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
+import { entriesOf, hostName, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { resolvePlan, runbookFromPlan, type RunEnv } from "../../runbook/index.ts";
 import { judge } from "../judge/index.ts";
 import { commandsOf } from "./commands.ts";
-import { hostLabel, labelHostsIn } from "./hosts.ts";
 import { renderJunit } from "./junit.ts";
 import { runReport } from "./run-report.ts";
 import { describeStepCoverage } from "./steps.ts";
@@ -113,36 +112,14 @@ test("shows the executed command and the user's host in every format", () => {
     renderJunit(report),
   ]) {
     expect(text).toMatch(/3 \| cat server.crt\n *ran \| cat client.crt\n/);
-    expect(text).toContain('exit 1 on etcd-a (n1): "not on n1"');
+    expect(text).toContain('exit 1 on etcd-a: "not on n1"');
   }
-  expect(report.stop).toContain("failed on etcd-a (n1)");
+  expect(report.stop).toContain("failed on etcd-a");
 });
 
 test.each(["first", "every", "survivor", "replacement-1", "control-plane", "first-node", "10.0.0.1"])(
   "does not take %s for a host name",
   (words) => {
-    expect(hostLabel(runOf("ls", { machines: { [words]: "n1" } }), "n1")).toBe("n1");
+    expect(hostName(runOf("ls", { machines: { [words]: "n1" } }), "n1")).toBe("n1");
   },
 );
-
-const mapped = runOf("ls", { machines: { "etcd-a": "n1", "etcd-c": "n3" } }, { outputTail: "no route to n1" });
-
-test.each([
-  ["n1, n2 and n3 have no leader.", "etcd-a (n1), n2 and etcd-c (n3) have no leader."],
-  ["It removed n3.", "It removed etcd-c (n3)."],
-  ["Run etcdctl member add n3 on n1.", "Run etcdctl member add n3 on etcd-a (n1)."],
-])("labels the hosts in %j", (sentence, expected) => {
-  expect(labelHostsIn(mapped, sentence)).toBe(expected);
-});
-
-test.each([
-  "Copy it from n1:/backup/n1 to n1.db on n10.",
-  "Set it to n1=https://n1:2380, and add --name n1 too.",
-  "Run $(etcdctl member list | grep ', n1, on n1 ').",
-  "Add { block: ls, on: n1, mayFail: true } or `echo on n1 now`.",
-  'etcd logged: "member "a on n1 b" failed"',
-  "It printed: no route to n1",
-  "It failed on etcd-a (n1).",
-])("leaves %j as it is", (sentence) => {
-  expect(labelHostsIn(mapped, sentence)).toBe(sentence);
-});

@@ -1,7 +1,6 @@
 /** Where a drill continued although a command had failed, or had not finished. */
-import { listOf } from "../../core/index.ts";
 import type { Concession, DrillResult } from "../judge/index.ts";
-import { entriesOf, type Ledger } from "../../ledger/index.ts";
+import { entriesOf, listHosts, type Ledger } from "../../ledger/index.ts";
 import { plainText } from "./plain-text.ts";
 import { describeLine } from "./steps.ts";
 
@@ -9,8 +8,8 @@ export function describeWaitingStarts(ledger: Ledger): readonly string[] {
   const steps = entriesOf(ledger, "step").filter(({ waitingSinceMs }) => waitingSinceMs !== undefined);
 
   return [...Map.groupBy(steps, ({ line }) => line)].map(([line, runs]) => {
-    const nodes = listOf(runs.flatMap(({ node }) => node ?? []).toSorted());
-    return `${ledger.header.runbook?.file}:${line} waited for a quorum on ${nodes}, so Drillbook left it running and continued on the next machine.`;
+    const hosts = listHosts(ledger, runs.flatMap(({ node }) => node ?? []).toSorted());
+    return `${ledger.header.runbook?.file}:${line} waited for a quorum on ${hosts}, so Drillbook left it running and continued on the next machine.`;
   });
 }
 
@@ -24,11 +23,11 @@ export function describeToleratedFailures(
   const failuresByLine = Map.groupBy(atOtherLines, (failure) => describeLine(ledger, failure));
 
   return [...failuresByLine].map(([line, failures]) => {
-    const nodes = listOf(failures.flatMap(({ node }) => node ?? []).toSorted());
+    const hosts = listHosts(ledger, failures.flatMap(({ node }) => node ?? []).toSorted());
     const reason = failures.some(({ by }) => by === "plan") ? "mayFail" : "ignored by the runbook";
     const error = failures.find((failure) => failure.error !== undefined)?.error;
 
-    const sentence = `${line} failed on ${nodes} (${reason})`;
+    const sentence = `${line} failed on ${hosts} (${reason})`;
     const text = error === undefined ? sentence : `${sentence}: "${plainText(error)}"`;
     return { kind: "tolerated", subject: line, text };
   });

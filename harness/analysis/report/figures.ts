@@ -1,77 +1,65 @@
-/** The recovery time and the lost writes in words. A failed run has them only in its table. */
+/** The recovery time and the lost writes as a sentence. A failed run has them only in its table. */
 import { formatProbed, plural } from "../../core/index.ts";
-import { defectOfRecovery, isAboutLostData, type ApplicationResult, type DrillResult } from "../judge/index.ts";
+import { figuresOf, isAboutLostData, type DrillResult, type Loss, type Recovered } from "../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
-import { unreliableTimeNote } from "./facts.ts";
-import { count, formatUpperBound, toStore } from "./format.ts";
-import { describeRpo, lostSpansOf } from "./lost-span.ts";
-import { isRecoveryUndecided, omittedWaitsNote } from "./objectives.ts";
+import { count, toStore } from "./format.ts";
+import { describeRecoveryTime, describeRpo } from "./objectives.ts";
 
 /** The first sentence is the headline of a pass. */
 export function describeFigures(ledger: Ledger, result: DrillResult): readonly string[] {
+  const { mainLoss, recovery } = figuresOf(result);
   const loss = describeLoss(ledger, result);
 
   // Without the runbook, the store may be steady at once while the damage remains.
   const control = result.findings.find(({ checkId }) => checkId === "did-not-converge");
   if (control?.outcome === "passed") return [control.summary, ...lossSentence(loss)];
-  if (defectOfRecovery(result) !== undefined) return [];
+  if (recovery.state !== "recovered") return [...describeMissingRecovery(result), ...lossSentence(loss)];
 
-  const recovery = describeRecovery(result);
-  if (recovery === undefined) return [...describeMissingRecovery(result), ...lossSentence(loss)];
-
-  if (loss === undefined) return [`${recovery}.`];
+  const opening = `Recovered in ${describeRecoveryTime(result, recovery)}${selfHealingNote(result, recovery)}`;
+  if (loss === undefined) return [`${opening}.`];
 
   // The count covers the clients' writes. A plan may also allow the loss of other keys.
-  const { lost } = result.measurements.writes;
   const isLossAllowed = result.findings.some((finding) => isAboutLostData(finding) && finding.allowed !== undefined);
-  const isLossless = lost?.low === 0 && !isLossAllowed && toStore(result) === "" && !result.measurements.application;
-  return [isLossless ? `${recovery} with no data loss.` : `${recovery}, and lost ${loss}.`];
+  const isLossless = mainLoss.lost === 0 && !isLossAllowed && toStore(result) === "";
+  return [isLossless ? `${opening} with no data loss.` : `${opening}, and lost ${loss}.`];
 }
 
 function lossSentence(loss: string | undefined): readonly string[] {
   return loss === undefined ? [] : [`The cluster lost ${loss}.`];
 }
 
-function describeRecovery(result: DrillResult): string | undefined {
-  const { measurements, runbook, timeline } = result;
-  const time = formatUpperBound(measurements.recoveryTimeMs);
-  if (time === undefined) return undefined;
+function selfHealingNote({ runbook, timeline }: DrillResult, { parts }: Recovered): string {
+  const settling = parts.find(({ part }) => part === "settling");
+  if (runbook !== null || timeline.faultEndedAtMs === null || settling === undefined) return "";
 
-  const settling = measurements.parts.find(({ part }) => part === "settling");
-  const selfHealingNote =
-    runbook !== null || timeline.faultEndedAtMs === null || settling === undefined
-      ? ""
-      : ` (${formatProbed(settling.durationMs, "up")} after the fault had ended)`;
-  return `Recovered in ${time}${omittedWaitsNote(result)}${unreliableTimeNote(result)}${selfHealingNote}`;
+  return ` (${formatProbed(settling.durationMs, "up")} after the fault had ended)`;
 }
 
 function describeMissingRecovery(result: DrillResult): readonly string[] {
-  const { low } = result.measurements.recoveryTimeMs;
-  if (low === null) return [];
+  const { recovery } = figuresOf(result);
+  if (recovery.state === "recovered" || recovery.state === "not measured" || recovery.healthy !== undefined) return [];
 
-  const unsteadyState = isRecoveryUndecided(result)
-    ? "The recovery was not confirmed"
-    : "The cluster had not recovered";
+  const unsteadyState =
+    recovery.state === "not confirmed" ? "The recovery was not confirmed" : "The cluster had not recovered";
   const { applicationBackAtMs, steadyAgainSinceMs } = result.timeline;
   const steadyState =
     applicationBackAtMs === null ? "The application had not recovered" : "No new pod was serving requests";
   const state = steadyAgainSinceMs === null ? unsteadyState : steadyState;
-  return [`${state} after ${formatProbed(low, "down")}.`];
+  return [`${state} after ${formatProbed(recovery.observedMs, "down")}.`];
 }
 
 /** Continues "lost". Undefined if the loss is not known. */
 function describeLoss({ header }: Ledger, result: DrillResult): string | undefined {
-  const { application, writes } = result.measurements;
-  if (application !== undefined) return describeLostRows(application, result);
+  const { application, mainLoss } = figuresOf(result);
+  if (application !== undefined) return describeLostRows(application.loss, result);
 
-  const { lost, lostGuaranteed } = writes;
-  if (lost === null) return undefined;
-  if (lost.low === 0) return `no acknowledged write${toStore(result)}`;
+  const { isLowerBound, lost, required, spanMs } = mainLoss;
+  if (lost === undefined || isLowerBound) return undefined;
+  if (lost === 0) return `no acknowledged write${toStore(result)}`;
 
-  const { storeMs } = lostSpansOf(result);
-  const amount = storeMs === undefined ? count(lost.low) : `${formatProbed(storeMs, "up")} of`;
-  const noun = (lost.low === 1 && storeMs === undefined ? "write" : "writes") + toStore(result);
-  if (lostGuaranteed?.low !== 0) return `${amount} acknowledged ${noun}`;
+  const amount = spanMs === undefined ? count(lost) : `${formatProbed(spanMs, "up")} of`;
+  const noun = (lost === 1 && spanMs === undefined ? "write" : "writes") + toStore(result);
+  if (required !== 0) return `${amount} acknowledged ${noun}`;
 
   return header.spec.recoveryPoint.kind === "backup"
     ? `${amount} ${noun} made after the backup${rpoNote(result)}`
@@ -84,13 +72,11 @@ function rpoNote(result: DrillResult): string {
 }
 
 /** Continues "lost". The verdict's table also has the store's writes. */
-function describeLostRows({ lost, name }: ApplicationResult, result: DrillResult): string | undefined {
-  if (lost === null) return undefined;
-  if (lost.guaranteedWrites + lost.earlierIds > 0) return `${plural(lost.writes + lost.earlierIds, "row")} of ${name}`;
-  if (lost.writes === 0) return `no acknowledged write to ${name}`;
+function describeLostRows({ lost, name, required, spanMs }: Loss, result: DrillResult): string | undefined {
+  if (lost === undefined) return undefined;
+  if (required !== 0) return `${plural(lost, "row")} of ${name}`;
+  if (lost === 0) return `no acknowledged write to ${name}`;
 
-  const { applicationMs } = lostSpansOf(result);
-  const amount =
-    applicationMs === undefined ? plural(lost.writes, "write") : `${formatProbed(applicationMs, "up")} of writes`;
+  const amount = spanMs === undefined ? plural(lost, "write") : `${formatProbed(spanMs, "up")} of writes`;
   return `${amount} to ${name} made after the backup${rpoNote(result)}`;
 }

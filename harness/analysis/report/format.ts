@@ -1,13 +1,6 @@
 /** Phrases and number formats that all reports share. */
-import {
-  formatAge,
-  formatBytes,
-  formatProbed,
-  formatProbedRange,
-  type Outcome,
-  type Rounding,
-} from "../../core/index.ts";
-import type { ApplicationResult, DrillResult, RecoveryTime, RunRecord, TimeSpent } from "../judge/index.ts";
+import { formatAge, formatBytes, formatProbed, type Outcome, type Rounding } from "../../core/index.ts";
+import { figuresOf, type DrillResult, type RunRecord, type TimeRange, type TimeSpent } from "../judge/index.ts";
 
 /** The caveat shown with every recovery time. */
 export const RECOVERY_TIME_CAVEAT =
@@ -40,15 +33,9 @@ export function formatTimeSpent({ runbook, cluster, waits, harness }: TimeSpent)
     .join(", ");
 }
 
-/** Formats the recovery time as an interval (rounded outward), as a single bound, or as "not measured". */
-export function formatRecoveryTime({ censored, high, low }: RecoveryTime): string {
-  if (censored || high === null) return low === null ? NOT_MEASURED_TEXT : `more than ${formatProbed(low, "down")}`;
-  return low === null ? `at most ${formatProbed(high, "up")}` : formatProbedRange(low, high);
-}
-
-/** The recovery time as one number. Undefined if the cluster did not become healthy. */
-export function formatUpperBound({ high, low }: RecoveryTime): string | undefined {
-  return high === null ? undefined : formatProbed(high, "up", high - (low ?? high));
+/** The recovery time as one number. */
+export function formatUpperBound({ high, low }: TimeRange): string {
+  return formatProbed(high, "up", high - low);
 }
 
 /** Says how much data the run had before the fault, how fast the clients wrote, and how old the backups were. */
@@ -93,7 +80,6 @@ export function capitalize(text: string): string {
 
 /** The text for a missing value, so that readers do not mistake it for 0. */
 export const UNKNOWN_TEXT = "not known";
-const NOT_MEASURED_TEXT = "not measured";
 
 const ROUNDING_FUNCTIONS = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;
 
@@ -125,12 +111,6 @@ export function formatRows(rows: number): string {
   return rows === 1 ? "1 row" : `${count(rows)} rows`;
 }
 
-/** The time from when the fault took effect until `atMs`. Undefined if either did not happen. */
-export function timeAfterFaultMs(atMs: number | null, timeline: DrillResult["timeline"]): number | undefined {
-  if (atMs === null || timeline.injectedAtMs === null) return undefined;
-  return atMs - (timeline.tookEffectAtMs ?? timeline.injectedAtMs);
-}
-
 /** Formats a range of counts as "3 to 5", or as one number if both ends are equal. */
 export function formatCountRange(range: { readonly low: number; readonly high: number } | null): string {
   if (range === null) return UNKNOWN_TEXT;
@@ -148,15 +128,7 @@ export function textTable(rows: readonly (readonly string[])[]): readonly string
 }
 
 /** Follows "writes", and says whose they are where applications run beside the store. Otherwise empty. */
-export function toStore({ measurements, storeProgram }: DrillResult): string {
-  const hasApplications = measurements.downtime !== undefined || measurements.application !== undefined;
-  return hasApplications ? ` to ${storeProgram}` : "";
-}
-
-/** Counts what the user's application has lost, e.g. "37 of 412 writes to orders". */
-export function describeApplicationLoss({ acknowledged, earlierIds, lost, name }: ApplicationResult): string {
-  if (lost === null) return `${UNKNOWN_TEXT} for ${name}`;
-
-  const writes = `${count(lost.writes)} of ${count(acknowledged)} writes to ${name}`;
-  return earlierIds === 0 ? writes : `${writes}, and ${count(lost.earlierIds)} of its ${count(earlierIds)} older rows`;
+export function toStore(result: DrillResult): string {
+  const { downtimes, storeName } = figuresOf(result);
+  return downtimes.length > 0 ? ` to ${storeName}` : "";
 }

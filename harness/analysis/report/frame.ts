@@ -2,11 +2,10 @@
 import { listOf, unique } from "../../core/index.ts";
 import { lastWordsOf } from "../explain/index.ts";
 import { callingLineOf, type Cause, type DrillResult, type SourceLocation } from "../judge/index.ts";
-import { entriesOf, isAddedByPlan, type Ledger } from "../../ledger/index.ts";
+import { entriesOf, hostName, isAddedByPlan, type Ledger } from "../../ledger/index.ts";
 import { describeQuote, stateBehindStop } from "./causes.ts";
 import { commandsOf, firstCommandOf } from "./commands.ts";
 import { escapeOutput } from "./escape.ts";
-import { hostLabel } from "./hosts.ts";
 import { plainLines } from "./plain-text.ts";
 import { failedStepOf, locationOfStep, stepOutcome, type FailedStep } from "./steps.ts";
 
@@ -56,7 +55,7 @@ function annotateLines(places: readonly SourceLocation[], action: string): reado
 
 function describeStop(ledger: Ledger, result: DrillResult, { step }: FailedStep): readonly string[] {
   const { text } = stepOutcome(step);
-  const machine = step.node === null ? "" : ` on ${step.node}`;
+  const machine = step.node === null ? "" : ` on ${hostName(ledger, step.node)}`;
   const calledAt = callingLineOf(ledger, step);
   const caller = calledAt === undefined ? "" : ` (called at line ${calledAt})`;
   const ending = `^ ${text}${machine}${caller}`;
@@ -119,7 +118,7 @@ function executedRowsAt(
   if (lines.length < allLines.length) lines.push("...");
 
   const differsByMachine = steps.some(({ command, node }) => node !== shown.node && command !== executed);
-  if (differsByMachine) lines.unshift(`# on ${hostLabel(ledger, shown.node ?? shown.role)}`);
+  if (differsByMachine) lines.unshift(`# on ${hostName(ledger, shown.node ?? shown.role)}`);
   return lines.map((text, index) => ({ gutter: index === 0 ? "ran" : "", text }));
 }
 

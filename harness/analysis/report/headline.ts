@@ -1,10 +1,10 @@
 /** The sentence that opens a verdict. It states the result, or why there is none. */
 import { unique } from "../../core/index.ts";
-import { hasComeBack, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
+import { sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
-import { describeStop, describeWorstFailure, examplesOf } from "./failure.ts";
+import { describeFailure, describeStop, examplesOf, sentencesIn } from "./failure.ts";
 import { describeFigures } from "./figures.ts";
-import { OUTCOME_MEANING, toClause, toSentence } from "./format.ts";
+import { OUTCOME_MEANING, toSentence } from "./format.ts";
 import { plainText, sentencesOf } from "./plain-text.ts";
 import { describeLine, locationOfStep, type FailedStep } from "./steps.ts";
 
@@ -12,34 +12,23 @@ export interface Opening {
   readonly headline: string;
   /** The sentences that belong to the headline, such as why a failure proves nothing. */
   readonly rest: readonly string[];
+  /** The sentences of causes, states and checks that these have used. */
+  readonly sources: readonly string[];
   /** The result's notes that are not used here. */
   readonly notes: readonly string[];
 }
 
 export function openingOf(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Opening {
-  const { notes, texts } = explainOutcome(ledger, result, failedStep);
+  const { notes, sources = [], texts } = explainOutcome(ledger, result, failedStep);
 
   // The excuse for a stop may already describe the blocked request.
   const [first = "", ...others] = unique([...texts, describeExternalNetwork(result)]).map(plainText);
   const [headline = OUTCOME_MEANING[result.outcome], ...following] = sentencesOf(first);
   const rest = [following.join(" "), ...others].filter((text) => text !== "");
-  return { headline, rest, notes };
+  return { headline, rest, sources, notes };
 }
 
-/** Opens the headline of a failure with the recovery, if the cluster and its data did come back. */
-export function withRecoveryFirst(headline: string, result: DrillResult): string {
-  const [worst] = sortBySeverity(result.findings.filter(({ outcome }) => outcome === "failed"));
-  if (result.outcome !== "failed" || worst === undefined || !hasComeBack(result)) return headline;
-
-  // A side effect begins with its machine as a label, which can't stand in the middle of a sentence.
-  const problem = worst.checkId === "configuration-kept" ? headline.replace(/^([\w.-]+): /, "on $1, ") : headline;
-
-  const subject = result.stop === undefined ? "" : "the runbook ";
-  const helper = result.person === undefined ? "" : " after a manual intervention";
-  return `The cluster and its data came back${helper}, but ${subject}${toClause(problem)}.`;
-}
-
-interface Explanation {
+interface Explanation extends Partial<Pick<Opening, "sources">> {
   readonly texts: readonly string[];
   readonly notes: readonly string[];
 }
@@ -55,8 +44,8 @@ function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedS
     return { texts: [describeInterruption(ledger, notes), "This says nothing about the runbook."], notes: [] };
   }
   if (outcome === "failed") {
-    const failure = failedStep === null ? describeWorstFailure(result) : describeStop(ledger, result, failedStep);
-    return { texts: [failure], notes };
+    const statements = describeFailure(ledger, result, failedStep);
+    return { texts: statements.map(({ text }) => text), sources: statements.flatMap(({ sources }) => sources), notes };
   }
 
   return explainMissingVerdict(ledger, result, failedStep);
@@ -74,8 +63,8 @@ function explainMissingVerdict(ledger: Ledger, result: DrillResult, failedStep: 
   const hasRunError = entriesOf(ledger, "run-error").length > 0;
   const excuse = result.findings.find(({ checkId }) => checkId === "every-step-ran")?.excuse;
   if (failedStep !== null && excuse !== undefined && !hasRunError) {
-    const otherNotes = notes.filter((note) => note !== excuse);
-    return { texts: [describeStop(ledger, result, failedStep), excuse], notes: otherNotes };
+    const { sources, text } = describeStop(ledger, result, failedStep);
+    return { texts: [text, excuse], sources, notes: notes.filter((note) => note !== excuse) };
   }
 
   const finding = findingWithoutVerdict(result);
@@ -85,7 +74,8 @@ function explainMissingVerdict(ledger: Ledger, result: DrillResult, failedStep: 
   if (!isNoteFirst && !finding.isExcused) reasons.push(...examplesOf(finding));
   if (outcome === "broken") reasons.push(OUTCOME_MEANING.broken);
 
-  return { texts: reasons, notes: notes.slice(isNoteFirst ? 1 : 0) };
+  const sources = isNoteFirst ? [] : sentencesIn(finding);
+  return { texts: reasons, sources, notes: notes.slice(isNoteFirst ? 1 : 0) };
 }
 
 /** Whether the first note says more than a check. A manual intervention, for example, explains no broken check. */

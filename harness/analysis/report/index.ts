@@ -1,6 +1,8 @@
 /** Renders and writes reports. */
 export { briefOf, proseOf, runReport } from "./run-report.ts";
-export { describeRpo, lostSpansOf } from "./lost-span.ts";
+export { describeHowToRecover } from "./causes.ts";
+export { describeDowntimes, describeRpo, lossRow, recoveryRow } from "./objectives.ts";
+export { describeRecordedLoss, describeRecordedRecovery } from "./records.ts";
 export { stepDurationMs } from "./steps.ts";
 export { outcomeReasons, suiteWarnings } from "./suite/describe.ts";
 export { renderSuiteVerdict, writeSuiteReports } from "./suite/suite.ts";
@@ -9,7 +11,7 @@ export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./w
 export { renderDocument } from "./html/document.ts";
 export * as html from "./html/parts.ts";
 export { joinMarkdownBlocks, mdEscape, table as markdownTable } from "./markdown.ts";
-export { capitalize, count, describeData, formatRecoveryTime, seconds, textTable } from "./format.ts";
+export { capitalize, count, describeData, seconds, textTable } from "./format.ts";
 export { concessionsOf, summarizeConcessions } from "./concessions.ts";
 export { describeSmallerDatabase } from "./site.ts";
 export { exceptionsOf } from "./commands.ts";

@@ -100,7 +100,7 @@ test("omits the time when the cluster never recovered", () => {
     }),
   );
   expect(suiteOf(xml)["@time"]).toBeUndefined();
-  expect(xml).toContain("not yet recovered at 300.0 s");
+  expect(xml).toContain("not recovered after 300.0 s");
 });
 
 test.each(HOSTILE_STRINGS)("escapes %j in every field", (text) => {

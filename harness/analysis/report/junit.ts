@@ -3,23 +3,25 @@
  * not apply is `skipped`. Any other outcome except `passed` is a failure or an error.
  */
 import junitReportBuilder, { type Builder, type TestSuite } from "junit-report-builder";
-import type { DrillResult, Finding } from "../judge/index.ts";
-import { ciOutcome, detailsOf, type RunReport } from "./run-report.ts";
+import { figuresOf, type DrillResult, type Finding } from "../judge/index.ts";
+import { ciOutcome, detailsOf, objectiveFacts, type RunReport } from "./run-report.ts";
 import { escapeControls, escapeLine } from "./escape.ts";
 
 /** Renders one run as JUnit XML. Characters that XML forbids are shown as `\u{…}`. */
 export function renderJunit(runReport: RunReport): string {
   const { facts, result, summary } = runReport;
   const report = newJunitReport();
-  const { findings, measurements, runId, seed, startedAt } = result;
+  const { findings, runId, seed, startedAt } = result;
   const name = suiteNameOf(result);
   const suite = report.testSuite().name(escapeLine(name)).timestamp(escapeLine(startedAt));
-  const recoveryMs = measurements.recoveryTimeMs.high;
+
+  const { recovery } = figuresOf(result);
+  const recoveryMs = recovery.state === "recovered" ? Math.ceil(recovery.timeMs.high) : null;
   if (recoveryMs !== null) suite.time(recoveryMs / 1000);
 
   suite.property("run", escapeLine(runId));
   suite.property("seed", String(seed));
-  for (const { label, value } of facts) {
+  for (const { label, value } of [...objectiveFacts(runReport), ...facts]) {
     suite.property(label, escapeLine(value));
   }
 

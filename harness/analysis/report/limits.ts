@@ -1,7 +1,7 @@
 /** What a pass does not cover. */
 import { formatLimit, listOf } from "../../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
-import { entriesOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
+import { entriesOf, listHosts, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { describeLowTerm } from "./term-rollback.ts";
 
 export function limitsOfPass(ledger: Ledger, result: DrillResult): string[] {
@@ -86,8 +86,13 @@ function fixedNamesNote(ledger: Ledger): string[] {
   });
   if (named.length === 0) return [];
 
-  const list = listOf(members.filter((member) => named.includes(member)));
-  return [`The runbook or its plan names ${list}, so this result applies only to a fault on ${listOf(targets)}.`];
+  const list = listHosts(
+    ledger,
+    members.filter((member) => named.includes(member)),
+  );
+  return [
+    `The runbook or its plan names ${list}, so this result applies only to a fault on ${listHosts(ledger, targets)}.`,
+  ];
 }
 
 function namesMember(

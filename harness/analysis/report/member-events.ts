@@ -1,7 +1,7 @@
 /** The starts, stops and errors of the members, as reports show them. */
 import { formatProbed } from "../../core/index.ts";
 import type { DrillResult } from "../judge/index.ts";
-import type { Ledger, LedgerEntry } from "../../ledger/index.ts";
+import { hostName, type Ledger, type LedgerEntry } from "../../ledger/index.ts";
 import { plainText } from "./plain-text.ts";
 
 interface MemberEvent {
@@ -12,12 +12,12 @@ interface MemberEvent {
 }
 
 /** Converts a ledger entry into a member's start, stop or error event. Returns null for other entries. */
-export function toMemberEvent(entry: LedgerEntry): MemberEvent | null {
+export function toMemberEvent(ledger: Ledger, entry: LedgerEntry): MemberEvent | null {
   if (entry.kind === "cluster-id-mismatch") {
     return {
       ...entry,
       type: "error",
-      text: `${entry.node} logged: cluster ID mismatch (its own is ${entry.clusterId})`,
+      text: `${hostName(ledger, entry.node)} logged: cluster ID mismatch (its own is ${entry.clusterId})`,
     };
   }
   if (entry.kind !== "log-line" && entry.kind !== "process") return null;
@@ -25,7 +25,7 @@ export function toMemberEvent(entry: LedgerEntry): MemberEvent | null {
   const event = (type: MemberEvent["type"], text: string): MemberEvent => ({
     ...entry,
     type,
-    text: `${entry.process} on ${entry.node} ${text}`,
+    text: `${entry.process} on ${hostName(ledger, entry.node)} ${text}`,
   });
   if (entry.kind === "log-line") {
     return event("error", `exited: ${plainText(entry.line) || entry.line}`);
@@ -37,14 +37,14 @@ export function toMemberEvent(entry: LedgerEntry): MemberEvent | null {
   return status === null || status === 0 ? event("stop", "exited") : event("error", `exited with status ${status}`);
 }
 
-export function lastMemberErrors({ entries }: Ledger, { timeline }: DrillResult): readonly string[] {
+export function lastMemberErrors(ledger: Ledger, { timeline }: DrillResult): readonly string[] {
   const lastErrorByKindAndNode = new Map<string, MemberEvent>();
   const lastWriteMs = new Map<string, number>();
   let expectsErrors = false;
-  for (const entry of entries) {
+  for (const entry of ledger.entries) {
     // Ignore the phases in which errors are expected: teardown, and restarting a lost member on its pre-fault data.
     if (entry.kind === "phase") expectsErrors = entry.phase === "rejoin" || entry.phase === "teardown";
-    const event = expectsErrors ? null : toMemberEvent(entry);
+    const event = expectsErrors ? null : toMemberEvent(ledger, entry);
 
     // The key includes the entry's kind, so that an exit code does not replace the log line that explains the exit.
     if (event?.type === "error") lastErrorByKindAndNode.set(`${entry.kind} ${event.node}`, event);

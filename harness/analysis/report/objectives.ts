@@ -1,17 +1,18 @@
-/** A run at a glance: its objectives and its checks, each met, missed or not evaluated. */
+/** A run at a glance: its recovery time, data loss and downtime in words. Every format shows these rows. */
 import { formatLimit, formatProbed } from "../../core/index.ts";
 import {
-  defectOfRecovery,
-  isAboutDeadService,
+  figuresOf,
   isAboutLostData,
-  lostWritesOf,
   totalOmittedMs,
+  type ApplicationFigures,
+  type Defect,
   type DrillResult,
-  type ObjectiveResult,
+  type Loss,
+  type ObjectiveStatus,
+  type Recovered,
+  type ServiceDowntime,
 } from "../judge/index.ts";
-import { describeApplicationRecovery } from "./application.ts";
-import { count, describeApplicationLoss, formatUpperBound, toStore, UNKNOWN_TEXT } from "./format.ts";
-import { lostSpansOf } from "./lost-span.ts";
+import { count, formatRows, formatUpperBound, toStore, UNKNOWN_TEXT } from "./format.ts";
 
 export interface Objective {
   readonly label: string;
@@ -21,152 +22,165 @@ export interface Objective {
   readonly note: string;
 }
 
+type Row = Omit<Objective, "label">;
+
 /** The sign of each outcome, so that colour is never the only difference. */
 export const SIGN_BY_OUTCOME = { passed: "✓", failed: "✗", inconclusive: "?" } as const;
 
+const OUTCOME_BY_STATE = { recovered: "passed", "not recovered": "failed", "not confirmed": "inconclusive" } as const;
+
 /** Control runs have no objectives, and a run that ended before the fault has measured none. */
 export function objectivesOf(result: DrillResult): readonly Objective[] {
-  const objectives = result.fault.injectedAtMs === null ? [] : result.objectives;
-  const rows = objectives.map((objective) => describeObjective(objective, result));
+  const { application, objectives } = figuresOf(result);
+  if (result.fault.injectedAtMs === null || objectives.rto === undefined) return [];
 
-  const application = describeApplicationRecovery(result);
-  return application === undefined || rows.length === 0 ? rows : [{ label: "application", ...application }, ...rows];
+  return [
+    ...(application === undefined ? [] : [{ label: "application", ...applicationRow(application, result) }]),
+    { label: "recovery time", ...recoveryRow(result) },
+    { label: "data loss", ...lossRow(result) },
+  ];
 }
 
-/** What the reports say in place of "RPO met" if `isMetByOwnBackup`. */
-export function describeOwnBackup({ findings, measurements }: DrillResult): string {
-  const dataCheck = measurements.application === undefined ? "acknowledged-writes-kept" : "application-data-kept";
-  const isRestored = findings.some(({ checkId, outcome }) => checkId === dataCheck && outcome === "passed");
-
-  const limit = "the backup schedule was not tested";
-  return isRestored ? `every write in the backup was restored, but ${limit}` : limit;
+/** For example, "RPO 1h". */
+export function describeRpo({ criteria: { rpoMs } }: DrillResult): string {
+  return rpoMs === null ? "no RPO" : `RPO ${formatLimit(rpoMs)}`;
 }
 
-/** A backup that the drill took seconds before the fault meets any RPO, even if the real backup runs once a week. */
-export function isMetByOwnBackup({ id, met }: ObjectiveResult, { measurements }: DrillResult): boolean {
-  return id === "rpo" && met === true && measurements.backupAgeMs !== undefined;
+function applicationRow(application: ApplicationFigures, result: DrillResult): Row {
+  const { back, name, state } = application;
+  const outcome = OUTCOME_BY_STATE[state];
+  const noRecovery = state === "not recovered" ? `${name} did not recover` : `recovery of ${name} not confirmed`;
+  if (back === undefined) {
+    return { outcome, value: noRecovery, note: "not working with all of its data when the wait ended" };
+  }
+
+  const rows = formatRows(back.rows);
+  const time = formatProbed(back.afterMs, "up");
+  const hasNewCluster = figuresOf(result).conditions.newClusterMs !== undefined;
+  const origin = hasNewCluster ? "; timed from when the new cluster was ready" : "";
+  if (state !== "recovered") {
+    const service = back.afterMs > 0 ? `it served ${rows} after ${time}` : "it stayed available";
+    return { outcome, value: noRecovery, note: `${service}, ${reservationOf(application)}${origin}` };
+  }
+
+  const value = back.afterMs > 0 ? `${name} recovered in ${time}` : `${name} stayed available`;
+  return { outcome, value, note: `measured with ${rows}${origin}` };
 }
 
-/** Whether the probes or a short wait leave open if the cluster has recovered. */
-export function isRecoveryUndecided({ findings }: DrillResult): boolean {
-  if (findings.some(({ checkId, outcome }) => checkId === "converged" && outcome === "inconclusive")) return true;
-
-  const outages = findings.filter(isAboutDeadService);
-  return outages.some(({ reason }) => reason === "cut-short") && outages.every(({ outcome }) => outcome !== "failed");
+function reservationOf({ isDownSinceReboot, state }: ApplicationFigures): string {
+  if (isDownSinceReboot) return "but only until the reboot";
+  return state === "not recovered" ? "but a check of the application failed" : "but was not fully checked";
 }
 
-const CLAUSE_BY_DEFECT = {
-  "lost-data": "but data is lost",
-  "dead-service": "but the service did not stay available",
-  "new-volume": "but a volume is gone",
-};
+/** The recovery time, or why there is none. */
+export function recoveryRow(result: DrillResult): Row {
+  const { application, objectives, recovery } = figuresOf(result);
+  const outcome = outcomeOf(objectives.rto);
+  const limit = describeLimit("RTO", objectives.rto);
 
-/** Says why the cluster has not recovered although it became healthy. Undefined if that is not so. */
-export function describeDefectiveRecovery(result: DrillResult): string | undefined {
-  const defect = defectOfRecovery(result);
-  return (
-    defect &&
-    `the cluster was healthy after ${formatUpperBound(result.measurements.recoveryTimeMs)}, ${CLAUSE_BY_DEFECT[defect]}`
-  );
+  if (recovery.state === "recovered") {
+    const scope = application === undefined ? "" : "application and cluster; ";
+    const note = scope + (outcome === "inconclusive" ? `${limit} not evaluated` : limit);
+    return { outcome, value: describeRecoveryTime(result, recovery), note };
+  }
+
+  const { healthy, observedMs, state } = recovery;
+  if (healthy !== undefined) {
+    const note = `the cluster was healthy after ${formatUpperBound(healthy.timeMs)}, but ${describeDefect(healthy.defect, result)}; ${limit}`;
+    const hasFailed = outcome === "failed" || (state === "not recovered" && result.outcome === "failed");
+    return { outcome: hasFailed ? "failed" : "inconclusive", value: state, note };
+  }
+
+  const value = state === "not measured" ? state : `${state} after ${formatProbed(observedMs, "down")}`;
+  return { outcome, value, note: limit };
 }
 
-/** Says why a measured time is not yet a recovery time. Undefined unless the application's hold period is incomplete. */
-export function describeUnconfirmedRecovery({ criteria, findings, measurements }: DrillResult): string | undefined {
-  const { application, recoveryTimeMs } = measurements;
-  const time = formatUpperBound(recoveryTimeMs);
-  const isOpen = findings.some(({ checkId, outcome }) => checkId === "application-answers" && outcome !== "passed");
-  if (time === undefined || criteria.applicationHoldMs === undefined || !isOpen) return undefined;
-
-  const hold = formatLimit(criteria.applicationHoldMs);
-  return `the cluster was healthy after ${time}, but ${application?.name} was not seen to keep working for ${hold}`;
-}
-
-/** Follows a measured recovery time, e.g. " + 38.0 s assumed". Empty if no wait was omitted. */
-export function omittedWaitsNote(result: DrillResult): string {
+/** The time with all that qualifies it, e.g. "8.4 s + 38.0 s assumed (unreliable)". */
+export function describeRecoveryTime(result: DrillResult, { isReliable, timeMs }: Recovered): string {
   const omittedMs = totalOmittedMs(result);
-  return omittedMs === 0 ? "" : ` + ${formatProbed(omittedMs)} assumed`;
+  const assumed = omittedMs === 0 ? "" : ` + ${formatProbed(omittedMs)} assumed`;
+  const time = formatUpperBound(timeMs) + assumed;
+
+  if (result.person !== undefined) return `${time} (pauses included)`;
+  return isReliable ? time : `${time} (unreliable)`;
 }
 
-/** An objective can be unmet although the measurement is within its limit, for example if restored data is lost again. */
-export function exceedsLimit({ id, limit, measured, met }: ObjectiveResult, result: DrillResult): boolean {
-  const assumedMs = id === "rto" && measured !== null ? totalOmittedMs(result) : 0;
-  return met === false && (measured ?? 0) + assumedMs > (limit ?? Infinity);
+function describeDefect(defect: Defect, result: DrillResult): string {
+  const name = figuresOf(result).application?.name;
+  const hold = formatLimit(result.criteria.applicationHoldMs ?? 0);
+
+  const clauseByDefect: Readonly<Record<Defect, string>> = {
+    "lost-data": "data is lost",
+    "dead-application": `${name} did not stay available`,
+    "dead-service": "it did not stay available",
+    "new-volume": "a volume is gone",
+    "incomplete-hold": `${name} was not seen to keep working for ${hold}`,
+  };
+  return clauseByDefect[defect];
 }
 
-function describeObjective(objective: ObjectiveResult, result: DrillResult): Objective {
-  const { id, limit } = objective;
-  const target = limit === null ? `no ${id.toUpperCase()}` : `${id.toUpperCase()} ${formatLimit(limit)}`;
-  const note = exceedsLimit(objective, result) ? `${target} missed` : target;
-  const row = { outcome: outcomeOf(objective), note };
+/** What the application and the store have lost. */
+export function lossRow(result: DrillResult): Row {
+  const { application, conditions, objectives, storeLoss } = figuresOf(result);
 
-  return id === "rto"
-    ? { label: "recovery time", ...describeTime(row, result) }
-    : { label: "data loss", ...describeLoss(row, objective, result) };
+  // Beside an application, the store's writes are only worth a mention if some may be lost.
+  const shownStoreLoss = application !== undefined && storeLoss?.lost === 0 ? undefined : storeLoss;
+  const counts = [
+    ...(application === undefined ? [] : [describeApplicationLoss(application)]),
+    ...(shownStoreLoss === undefined ? [] : [describeStoreLoss(shownStoreLoss, result)]),
+  ].join(", and ");
+
+  const shownApplicationLoss = application?.loss.lost === 0 ? undefined : application?.loss;
+  const losses = [shownApplicationLoss, shownStoreLoss].filter((loss) => loss !== undefined);
+  const span = describeLostSpan(losses, shownApplicationLoss === undefined && toStore(result) !== "");
+
+  const notes = [describeLimit("RPO", objectives.rpo)];
+  if (span !== undefined) notes.push(counts);
+
+  // A backup that the drill took seconds before the fault meets any RPO, even if the real backup runs once a week.
+  if (objectives.rpo?.met === true && conditions.backupAgeMs !== undefined) notes.push(describeOwnBackup(result));
+
+  const row = { outcome: outcomeOf(objectives.rpo), value: span ?? counts, note: notes.join("; ") };
+  const hasLostWrites = losses.some(({ lost = 0 }) => lost > 0);
+  return row.outcome === "passed" ? withOtherData(row, hasLostWrites, result) : row;
 }
 
-type Row = Omit<Objective, "label">;
+/** For example, "37 of 412 writes to orders". */
+function describeApplicationLoss({ loss: { acknowledged, lost }, name, olderRows }: ApplicationFigures): string {
+  if (lost === undefined) return `${UNKNOWN_TEXT} for ${name}`;
 
-function describeTime({ note, outcome }: Omit<Row, "value">, result: DrillResult): Row {
-  const defect = describeDefectiveRecovery(result);
-  const reservation = defect ?? describeUnconfirmedRecovery(result);
-  if (reservation !== undefined) {
-    return {
-      outcome: outcome === "passed" ? "inconclusive" : outcome,
-      value: defect === undefined ? "not confirmed" : "not recovered",
-      note: `${reservation}; ${note}`,
-    };
-  }
+  const writes = `${count(lost - olderRows.lost)} of ${count(acknowledged)} writes to ${name}`;
+  if (olderRows.total === 0) return writes;
 
-  const { recoveryTimeMs } = result.measurements;
-  const time = formatUpperBound(recoveryTimeMs);
-  if (time !== undefined) {
-    const scope = result.measurements.application === undefined ? "" : "application and cluster; ";
-    const value = time + omittedWaitsNote(result);
-    return { outcome, value, note: scope + (outcome === "inconclusive" ? `${note} not evaluated` : note) };
-  }
-
-  // After a stop, the drill does not wait for a recovery.
-  if (result.stop !== undefined) return { outcome, value: "not measured", note };
-
-  const { low } = recoveryTimeMs;
-  const state = isRecoveryUndecided(result) ? "not confirmed" : "not recovered";
-  return { outcome, value: low === null ? "not measured" : `${state} after ${formatProbed(low, "down")}`, note };
+  return `${writes}, and ${count(olderRows.lost)} of its ${count(olderRows.total)} older rows`;
 }
 
-function describeLoss({ note, outcome }: Omit<Row, "value">, objective: ObjectiveResult, result: DrillResult): Row {
-  const { application, newClusterMs, writes } = result.measurements;
-  const { acknowledged, lost } = writes;
-  const ofStore =
-    lost === null
-      ? describeUnknownLoss(result)
-      : `${count(lost.low)} of ${count(acknowledged)} writes${toStore(result)}`;
-  const isStoreIntact = application !== undefined && lost?.low === 0;
-  const countsStore = newClusterMs === undefined && !isStoreIntact;
-  const losses = [...(application ? [describeApplicationLoss(application)] : []), ...(countsStore ? [ofStore] : [])];
-  const counts = losses.join(", and ");
+function describeStoreLoss(loss: Loss, result: DrillResult): string {
+  if (loss.lost !== undefined) return `${formatLost(loss)} of ${count(loss.acknowledged)} writes${toStore(result)}`;
+  return figuresOf(result).application === undefined ? "could not be measured" : `${UNKNOWN_TEXT} for ${loss.name}`;
+}
 
-  const hasLoss = (countsStore && Boolean(lost?.low)) || Boolean(application?.lost?.writes);
-  const span = describeLostSpan(result, countsStore);
-
-  const notes = span === undefined ? [note] : [note, counts];
-  if (isMetByOwnBackup(objective, result)) notes.push(describeOwnBackup(result));
-
-  const row = { outcome, value: span ?? counts, note: notes.join("; ") };
-  return outcome === "passed" ? withOtherData(row, hasLoss, result) : row;
+/** How many writes are lost, e.g. "12", "at least 12" or "not known". */
+export function formatLost({ isLowerBound, lost }: Pick<Loss, "isLowerBound" | "lost">): string {
+  return `${isLowerBound ? "at least " : ""}${count(lost ?? null)}`;
 }
 
 /** The longer span of the application's and the store's. Undefined unless it covers all that is lost. */
-function describeLostSpan(result: DrillResult, countsStore: boolean): string | undefined {
-  const { application } = result.measurements;
-  const { applicationMs, storeMs } = lostSpansOf(result);
-  const countsApplication = application !== undefined && lostWritesOf(result)?.low !== 0;
-
-  const spansMs = [...(countsApplication ? [applicationMs] : []), ...(countsStore ? [storeMs] : [])];
+function describeLostSpan(losses: readonly Loss[], needsName: boolean): string | undefined {
+  const spansMs = losses.map(({ spanMs }) => spanMs);
   if (spansMs.length === 0 || !spansMs.every((spanMs) => spanMs !== undefined)) return undefined;
 
   const bound = spansMs.length > 1 ? "up to " : "";
-  const owner = countsApplication || toStore(result) === "" ? "" : ` in ${result.storeProgram}`;
+  const owner = needsName ? ` in ${losses[0]?.name}` : "";
   return `${bound}${formatProbed(Math.max(...spansMs), "up")} of data${owner}`;
+}
+
+function describeOwnBackup(result: DrillResult): string {
+  const dataCheck = figuresOf(result).application === undefined ? "acknowledged-writes-kept" : "application-data-kept";
+  const isRestored = result.findings.some(({ checkId, outcome }) => checkId === dataCheck && outcome === "passed");
+
+  const limit = "the backup schedule was not tested";
+  return isRestored ? `every write in the backup was restored, but ${limit}` : limit;
 }
 
 /** The RPO covers only the clients' writes, and not the data from before the drill or Kubernetes' objects. */
@@ -181,17 +195,38 @@ function withOtherData(row: Row, hasLostWrites: boolean, { findings }: DrillResu
   return isUnchecked ? { ...row, outcome: "inconclusive", note: `${row.note}; other data was not checked` } : row;
 }
 
-/** The members that could be read may lack writes, although the total is not known. */
-function describeUnknownLoss(result: DrillResult): string {
-  const { application, writes } = result.measurements;
-  if (writes.lostAtLeast !== undefined) {
-    return `at least ${count(writes.lostAtLeast)} of ${count(writes.acknowledged)} writes${toStore(result)}`;
-  }
-  return application ? `${UNKNOWN_TEXT} for ${result.storeProgram}` : "could not be measured";
+/** For example, "orders 4.0 s; Kubernetes API none". Undefined if the drill has no application and no Kubernetes. */
+export function describeDowntimes(result: DrillResult): string | undefined {
+  const { downtimes } = figuresOf(result);
+  if (downtimes.length === 0) return undefined;
+
+  return downtimes.map((downtime) => `${downtime.name} ${describeDowntime(downtime)}`).join("; ");
 }
 
-function outcomeOf({ met }: ObjectiveResult): Objective["outcome"] {
+/** Follows the service's name. */
+export function describeDowntime({ stillDownSince, totalMs }: ServiceDowntime): string {
+  if (totalMs === undefined) return "not measured";
+
+  const total = formatProbed(totalMs);
+  if (stillDownSince === "recovery") return `${total}, and still down`;
+  if (stillDownSince === "reboot") {
+    return totalMs === 0 ? "down since the reboot" : `${total}, and down again since the reboot`;
+  }
+
+  return totalMs === 0 ? "none" : total;
+}
+
+function describeLimit(name: "RPO" | "RTO", objective: ObjectiveStatus | undefined): string {
+  const limit = objective?.limit ?? null;
+  if (limit === null) return `no ${name}`;
+
+  return `${name} ${formatLimit(limit)}${objective?.isExceeded ? " missed" : ""}`;
+}
+
+function outcomeOf(objective: ObjectiveStatus | undefined): Objective["outcome"] {
+  const met = objective?.met ?? null;
   if (met === null) return "inconclusive";
+
   return met ? "passed" : "failed";
 }
 

@@ -60,8 +60,3 @@ export function sentencesOf(text: string): readonly string[] {
   }
   return [...sentences, text.slice(start)].map((sentence) => sentence.trim()).filter((sentence) => sentence !== "");
 }
-
-/** Whether the text has this sentence, even as a clause of a longer one. */
-export function hasSentence(text: string, sentence: string): boolean {
-  return text.toLowerCase().includes(sentence.slice(0, -1).toLowerCase());
-}

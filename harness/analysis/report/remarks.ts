@@ -1,8 +1,8 @@
 /** The caveats that follow a report's summary. */
 import { hasCompleteChangeLog, stepsAt, stepsToBlame } from "../changes/index.ts";
 import { docsPath, formatProbed, unique } from "../../core/index.ts";
-import type { DrillResult } from "../judge/index.ts";
-import { entriesOf, type ControlKind, type Ledger } from "../../ledger/index.ts";
+import { figuresOf, type DrillResult } from "../judge/index.ts";
+import { entriesOf, hasSucceeded, type ControlKind, type Ledger } from "../../ledger/index.ts";
 import { lastChangeOf, recoveredAtMsOf } from "../measure/index.ts";
 import { gapNote } from "./changes.ts";
 import { toSentence } from "./format.ts";
@@ -12,7 +12,7 @@ export function remarksOf(ledger: Ledger, result: DrillResult): readonly string[
   const remarks = [
     controlNote(result),
     correctedNote(result),
-    graceNote(ledger, result) ?? timeoutNote(result),
+    graceNote(ledger, result) ?? hopelessWaitNote(ledger) ?? timeoutNote(result),
     gapNote(result),
   ];
   return remarks.filter((remark) => remark !== null);
@@ -53,14 +53,24 @@ function graceNote(ledger: Ledger, { findings }: DrillResult): string | null {
   return `The drill had already failed, so Drillbook waited only ${graceMs / 1000} s for the remaining checks.`;
 }
 
-/** Explains a row such as "not recovered after 20 s (RTO 5m)". */
-function timeoutNote({ findings, measurements, objectives, stop }: DrillResult): string | null {
-  const isUnhealthy = findings.some(({ checkId, outcome }) => checkId === "converged" && outcome === "failed");
-  if (!isUnhealthy || stop !== undefined) return null;
+function hopelessWaitNote(ledger: Ledger): string | null {
+  // With `--debug`, the user may have continued after such a step.
+  const starts = entriesOf(ledger, "step").filter((step) => step.hopelessBecause !== undefined && !hasSucceeded(step));
+  if (starts.length > 0) {
+    return "Drillbook cancelled the start before its timeout, because members with different cluster IDs can never form a quorum.";
+  }
 
-  const { high, low } = measurements.recoveryTimeMs;
-  const rtoMs = objectives.find(({ id }) => id === "rto")?.limit ?? 0;
-  const hasEndedBeforeRto = high === null && low !== null && low < rtoMs;
+  if (entriesOf(ledger, "stranded-pods").at(-1)?.hopelessBecause === undefined) return null;
+  return "Drillbook did not wait for Kubernetes to evict pods from unreachable nodes, because the runbook left the cluster with too few members to recover.";
+}
+
+/** Explains a row such as "not recovered after 20 s (RTO 5m)". */
+function timeoutNote(result: DrillResult): string | null {
+  const { objectives, recovery } = figuresOf(result);
+  const isUnhealthy = result.findings.some(({ checkId, outcome }) => checkId === "converged" && outcome === "failed");
+  if (!isUnhealthy || recovery.state !== "not recovered" || recovery.healthy !== undefined) return null;
+
+  const hasEndedBeforeRto = recovery.observedMs < (objectives.rto?.limit ?? 0);
   if (!hasEndedBeforeRto) return null;
 
   return "Drillbook's wait for a healthy cluster has its own timeout, so it can end before the RTO.";
@@ -79,9 +89,11 @@ export function describeExpectedFailure({ expected }: DrillResult): readonly str
   return [...lines, verdict, ...details];
 }
 
-function noiseNote({ measurements: { timeDisturbance } }: DrillResult): string | null {
-  if (timeDisturbance === undefined) return null;
-  return `The recovery time may be overstated, and is excluded from trends: ${timeDisturbance}.`;
+function noiseNote(result: DrillResult): string | null {
+  const { recovery } = figuresOf(result);
+  if (recovery.state !== "recovered" || recovery.noise === undefined) return null;
+
+  return `The recovery time may be overstated, and is excluded from trends: ${recovery.noise}.`;
 }
 
 /** Names the step after which the cluster stopped accepting writes for good. */
@@ -110,9 +122,9 @@ function harmfulStepNote(ledger: Ledger, { outcome, timeline }: DrillResult): st
 }
 
 /** Describes outages after writes first resumed, e.g. from a restart or `member add`. Null if there were none. */
-function laterOutagesNote(ledger: Ledger, { measurements, outcome, timeline }: DrillResult): string | null {
-  const downtimes = [...Object.values(measurements.downtime ?? {}), measurements.application?.downtime];
-  const isStillDown = downtimes.some((downtime) => downtime?.isOngoing);
+function laterOutagesNote(ledger: Ledger, result: DrillResult): string | null {
+  const { outcome, timeline } = result;
+  const isStillDown = figuresOf(result).downtimes.some(({ stillDownSince }) => stillDownSince !== undefined);
   if (outcome !== "passed" || isStillDown) return null;
 
   const { firstServiceAtMs, injectedAtMs, steadyAgainSinceMs } = timeline;
@@ -138,7 +150,9 @@ function laterOutagesNote(ledger: Ledger, { measurements, outcome, timeline }: D
     hasFailedSinceLastWrite = false;
   }
   if (downMs === 0) return null;
-  return `Writes were stable after ${formatProbed(lastOutageEndMs - injectedAtMs, "up")}. They had resumed earlier, but stopped again for ${formatProbed(downMs)}.`;
+
+  const sinceFault = (atMs: number): string => formatProbed(atMs - injectedAtMs, "up");
+  return `The cluster accepted writes again ${sinceFault(firstServiceAtMs)} after the fault, but was then down for another ${formatProbed(downMs)}. Its last outage ended ${sinceFault(lastOutageEndMs)} after the fault.`;
 }
 
 /** A shorter time without a failed write is part of every recovery. */

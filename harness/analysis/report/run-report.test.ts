@@ -6,14 +6,14 @@ import { ledgerWithLoad } from "../../../fixtures/ledgers/with-load.ts";
 import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
 import type { Fact } from "./facts.ts";
-import { count, formatRecoveryTime, seconds, toSentence } from "./format.ts";
-import { runReport } from "./run-report.ts";
+import { count, seconds, toSentence } from "./format.ts";
+import { objectiveFacts, runReport } from "./run-report.ts";
 import { stepOutcome } from "./steps.ts";
 
 const LEDGER = healthyLedger();
 const report = (changes: Partial<DrillResult> = {}) => runReport(LEDGER, sampleResult(changes));
 const fact = (label: string, changes: Partial<DrillResult> = {}): string | undefined =>
-  report(changes).facts.find((row) => row.label === label)?.value;
+  [...objectiveFacts(report(changes)), ...report(changes).facts].find((row) => row.label === label)?.value;
 
 function textOf(rows: readonly Fact[]): string {
   return rows.map(({ value }) => value).join("\n");
@@ -52,20 +52,14 @@ test("rounds bounds outward", () => {
   );
 });
 
-test("formats a recovery time as an interval, a bound or not measured", () => {
-  expect(formatRecoveryTime({ low: 8005, high: 8508, censored: false })).toBe("8.0 to 8.6 s");
-  expect(formatRecoveryTime({ low: 299_999, high: null, censored: true })).toBe("more than 299.9 s");
-  expect(formatRecoveryTime({ low: 56_300, high: 64_100, censored: false })).toBe("56 to 65 s");
-  expect(formatRecoveryTime({ low: null, high: null, censored: false })).toBe("not measured");
-});
-
 test("summarizes a pass with its recovery time and its loss", () => {
   expect(report().summary).toBe("Recovered in 8.6 s with no data loss.");
-  expect(fact("full recovery")).toBe("8.0 to 8.6 s (RTO 1m: met)");
+  expect(fact("full recovery")).toBe("8.0 to 8.6 s");
+  expect(fact("recovery time")).toBe("8.6 s (RTO 1m)");
 });
 
 test("never counts a write without a reply as lost", () => {
-  expect(fact("acknowledged writes lost")).toMatch(/^0 of 907 /);
+  expect(fact("acknowledged writes lost")).toBe("0 of 907");
   expect(fact("other writes")).toBe(
     "211 refused; 123 had an unknown outcome, of which 1 took effect. These never count as lost",
   );
@@ -81,12 +75,11 @@ test("puts lost writes first, unless the recovery point allows them", () => {
   expect(report({ outcome: "failed", findings, ...bad }).headline).toBe(
     "12 of 907 acknowledged writes are lost, of which 3 should have survived.",
   );
-  expect(fact("full recovery", { findings })).toBe(
-    "not recovered (the cluster was healthy after 8.6 s, but data is lost)",
+  expect(fact("full recovery", { findings })).toBeUndefined();
+  expect(fact("recovery time", { findings })).toBe(
+    "not recovered (the cluster was healthy after 8.6 s, but data is lost; RTO 1m)",
   );
-  expect(fact("acknowledged writes lost", bad)).toContain(
-    "12 of 907 (1.3 s of data); 3 of the lost writes should have survived",
-  );
+  expect(fact("acknowledged writes lost", bad)).toContain("12 of 907; 3 of the lost writes should have survived");
   expect(report(withWrites({ lost, lostGuaranteed: { low: 0, high: 0 } })).headline).toBe(
     "Recovered in 8.6 s, and lost 12 acknowledged writes (RPO 0s), which the drill's recovery point allows.",
   );
@@ -101,7 +94,7 @@ test("never shows an unknown value as zero", () => {
     fact("acknowledged writes lost", withWrites({ lost: { low: 2, high: 2 }, lostGuaranteed: null, lostTimeMs: null })),
   ).toMatch(/^2 of 907; how many should have survived is not known/);
   const objectives = [{ id: "rto", limit: 1000, measured: null, met: null }] as const;
-  expect(fact("full recovery", { objectives })).toContain("RTO 1s: not evaluated");
+  expect(fact("recovery time", { objectives })).toContain("RTO 1s not evaluated");
 });
 
 test("gives the failed step as the reason, with its line and output", () => {
@@ -146,7 +139,7 @@ test("says that the time was noisy, and why", () => {
   const { measurements } = report({}).result;
   const { caveats, summary } = report({ measurements: { ...measurements, timeDisturbance: "a stall" } });
 
-  expect(summary).toContain("(disturbed)");
+  expect(summary).toContain("(unreliable)");
   expect(textOf(caveats)).toContain("a stall");
 });
 
@@ -154,7 +147,7 @@ test("marks the recovery time as unreliable unless timing-reliable has passed", 
   for (const outcome of ["inconclusive", "failed", "skipped"] as const) {
     const findings = withFinding("timing-reliable", outcome);
     expect(report({ findings }).summary).toContain("unreliable");
-    expect(fact("full recovery", { findings })).toContain("unreliable");
+    expect(fact("recovery time", { findings })).toContain("unreliable");
   }
 
   expect(report({ findings: [] }).summary).toContain("unreliable");
@@ -233,7 +226,7 @@ test.for([
   ["snapshot-restore", false],
 ] as const)("decides whether %s has a second outage: %s", async ([name, hasOne]) => {
   const ledger = await readRecording(name);
-  expect(textOf(runReport(ledger, judge(ledger)).caveats).includes("stopped again")).toBe(hasOne);
+  expect(textOf(runReport(ledger, judge(ledger)).caveats).includes("was then down")).toBe(hasOne);
 });
 
 test("names a blocked request below the headline", () => {

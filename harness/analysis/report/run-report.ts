@@ -1,15 +1,14 @@
 /** Builds the content that all report formats share. Does no I/O. */
 import type { Outcome } from "../../core/index.ts";
-import { separateOtherServices, type HostLabels, type Ledger } from "../../ledger/index.ts";
+import { hostNamesOf, separateOtherServices, type HostNames, type Ledger } from "../../ledger/index.ts";
 import { CHECKS, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
-import { adviceOf, describeCause } from "./causes.ts";
+import { describeCause, describeCausesWithFixes, describeQuote, stateBehindStop } from "./causes.ts";
 import { linesOfBlock, numberBlocks, splitFailure, type FailureBlock } from "./blocks.ts";
 import { caveatsOf } from "./caveats.ts";
 import { backupFacts, factsOf, volumeFacts, type Fact } from "./facts.ts";
-import { openingOf, withRecoveryFirst } from "./headline.ts";
-import { labelsOf, withHostLabels } from "./hosts.ts";
+import { openingOf } from "./headline.ts";
 import { lastMemberErrors } from "./member-events.ts";
-import { objectivesOf, type Objective } from "./objectives.ts";
+import { describeDowntimes, objectivesOf, type Objective } from "./objectives.ts";
 import { describeFailedStep, failedStepOf, type FailedStep } from "./steps.ts";
 
 /** The content of one run's report. All text is untrusted, so each output format must escape it. */
@@ -25,8 +24,6 @@ export interface RunReport {
   readonly explanation: readonly string[];
   /** The headline and the explanation, for a format that has one field for both. */
   readonly summary: string;
-  /** Only for the reports: what no block shows, such as the other changes to the members, and how to recover. */
-  readonly advice: readonly string[];
   readonly objectives: readonly Objective[];
   /** What the run tolerated, simulated or did not test. */
   readonly caveats: readonly Fact[];
@@ -34,6 +31,8 @@ export interface RunReport {
   readonly failedStep: FailedStep | null;
   /** That step's name, ending and place in one sentence. */
   readonly stop: string | null;
+  /** What the member that the step started has logged, if that explains the stop. The code frame has it too. */
+  readonly stopQuote: string | undefined;
   /** Each member's last error, unless the member accepted a write afterwards. Empty if the run passed, or the verdict quotes them. */
   readonly logs: readonly string[];
   readonly facts: readonly Fact[];
@@ -47,8 +46,8 @@ export interface RunReport {
   /** The inconclusive or interrupted checks, unless they are already listed in `problems`. */
   readonly undecided: readonly Finding[];
   readonly skipped: readonly Finding[];
-  /** For a table with a column of machines. The sentences above have these labels already. */
-  readonly hostLabels: HostLabels;
+  /** For a table with a column of machines. The sentences above have these names already. */
+  readonly hostNames: HostNames;
 }
 
 /** Builds the report content of a judged run. */
@@ -67,37 +66,33 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
   const problems = isUndecided ? undecidedChecks : [...rootCauses, ...cutShort];
 
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
-  const { headline: statement, notes, rest } = openingOf(ledger, result, failedStep);
-  const headline = withRecoveryFirst(statement, result);
-
-  const opening = [statement, ...rest].join("\n");
-  const { blocks, explanation: remainder } = splitFailure({ ledger, result, failedStep, problems, opening });
+  const { headline, notes, rest, sources: used } = openingOf(ledger, result, failedStep);
+  const { blocks, explanation: remainder } = splitFailure({ ledger, result, failedStep, problems, used });
   const explanation = [...rest, ...remainder];
-  const shown = [opening, ...remainder, ...blocks.flatMap(linesOfBlock)].join("\n");
 
-  return withHostLabels(ledger, {
+  return {
     result,
     verdict: verdictOf(result),
     headline,
     blocks,
     explanation,
     summary: [headline, ...explanation].join(" "),
-    advice: adviceOf(result, shown),
     objectives: objectivesOf(result),
     caveats: caveatsOf(ledger, result, notes),
     failedStep,
-    stop: failedStep && describeFailedStep(failedStep),
+    stop: failedStep && describeFailedStep(ledger, failedStep),
+    stopQuote: failedStep === null ? undefined : describeQuote(stateBehindStop(ledger, result, failedStep.step)),
     logs:
       result.outcome === "passed" || result.troubles?.some(({ quote }) => quote !== null)
         ? []
         : lastMemberErrors(ledger, result),
-    facts: [...factsOf(result), ...backupFacts(ledger), ...volumeFacts(ledger)],
+    facts: [...factsOf(result), ...backupFacts(ledger, result), ...volumeFacts(ledger, result)],
     problems,
     consequences,
     undecided: undecidedChecks.filter((finding) => !problems.includes(finding)),
     skipped: findingsWithOutcome("skipped"),
-    hostLabels: labelsOf(ledger),
-  });
+    hostNames: hostNamesOf(ledger),
+  };
 }
 
 /** A failure in one line, for the history, a suite and the nightly job's issue: the headline, the cause and its line. */
@@ -107,19 +102,37 @@ export function briefOf({ headline, result, stop }: RunReport): string {
   return [headline, cause && describeCause(cause), !hasLine && stop].filter(Boolean).join(" ");
 }
 
-/** The verdict without code frames and waivers, for a comparison of two runbooks. */
-export function proseOf({ blocks, result, stop, summary }: RunReport): Pick<RunReport, "advice" | "summary"> {
-  const effects = blocks.flatMap(({ explanation, title }) => [title ?? [], explanation].flat());
-  const advice = adviceOf(result);
+/** The objectives as rows of a table. */
+export function objectiveFacts({ objectives }: RunReport): readonly Fact[] {
+  return objectives.map(({ label, note, value }) => ({ label, value: `${value} (${note})` }));
+}
 
-  return { summary: [summary, ...effects].join(" "), advice: stop === null ? advice : [...advice, stop] };
+/** The recovery time, data loss and downtime, for a format that shows no other facts. */
+export function figureFacts(report: RunReport): readonly Fact[] {
+  const downtime = describeDowntimes(report.result);
+  return [...objectiveFacts(report), ...(downtime === undefined ? [] : [{ label: "downtime", value: downtime }])];
+}
+
+/** The verdict without code frames and waivers. */
+export interface Prose {
+  readonly summary: string;
+  /** The lines that are at fault, and their fixes. */
+  readonly advice: readonly string[];
+}
+
+/** For a comparison of two runbooks. */
+export function proseOf({ blocks, result, stop, stopQuote, summary }: RunReport): Prose {
+  const effects = blocks.flatMap(({ explanation, title }) => [title ?? [], explanation].flat());
+  const stopLines = [stop ?? [], stopQuote ?? []].flat();
+
+  return { summary: [summary, ...effects].join(" "), advice: [...describeCausesWithFixes(result), ...stopLines] };
 }
 
 /** The lines that follow the summary in JUnit and Allure. */
-export function detailsOf({ advice, blocks, caveats, failedStep, logs, stop }: RunReport): readonly string[] {
+export function detailsOf({ blocks, caveats, failedStep, logs, stop }: RunReport): readonly string[] {
   const caveatLines = caveats.map(({ label, value }) => `${label}: ${value}`);
   const blockLines = numberBlocks(blocks).flatMap(linesOfBlock);
-  const lines = [...blockLines, ...advice, stop ?? "", failedStep?.output ?? "", ...logs, ...caveatLines];
+  const lines = [...blockLines, stop ?? "", failedStep?.output ?? "", ...logs, ...caveatLines];
   return lines.filter((line) => line !== "");
 }
 

@@ -1,7 +1,7 @@
 /** Where the drill's machines differed from the user's site. */
 import { formatBytes, formatProbed, listOf, matchesVersion, MAX_GIGABYTES } from "../../core/index.ts";
-import type { DrillResult } from "../judge/index.ts";
-import { entriesOf, type DrillSpec, type Ledger } from "../../ledger/index.ts";
+import { figuresOf, type DrillResult } from "../judge/index.ts";
+import { entriesOf, listHosts, type DrillSpec, type Ledger } from "../../ledger/index.ts";
 
 /** etcd's file is up to this much larger than the size that etcd reports (`DefaultAllocSize` in bbolt). */
 const PREALLOCATED_BYTES = 16 * 2 ** 20;
@@ -19,7 +19,7 @@ export function describeSiteGaps(ledger: Ledger): readonly string[] {
 /** Says if the smallest database of these runs was smaller than that of the user's site, and how to correct that. */
 export function describeSmallerDatabase(spec: DrillSpec, results: readonly DrillResult[]): readonly string[] {
   const { generatedBytes, siteDatabaseBytes } = spec;
-  const sizes = results.flatMap(({ measurements }) => measurements.dataBytes ?? []);
+  const sizes = results.flatMap((result) => figuresOf(result).conditions.dataBytes ?? []);
   if (siteDatabaseBytes === undefined || sizes.length === 0) return [];
 
   const testedBytes = Math.min(...sizes);
@@ -55,7 +55,7 @@ export function describeAutomaticRestarts(ledger: Ledger): readonly string[] {
 
   return beforeRunbook.map(({ atMs, hasResetStartLimit, nodes, sinceMs }) => {
     const wait = formatProbed(atMs - sinceMs);
-    const sentence = `${wait} of the recovery time was spent before the runbook started, waiting for systemd to restart ${listOf(nodes)} (Restart=).`;
+    const sentence = `${wait} of the recovery time was spent before the runbook started, waiting for systemd to restart ${listHosts(ledger, nodes)} (Restart=).`;
     if (!hasResetStartLimit) return sentence;
 
     return `${sentence} Drillbook then reset the unit's start limit instead of waiting for it to expire.`;

@@ -1,7 +1,7 @@
 /** Describes the steps of a runbook: how each ended, which failed, and how many ran as written. */
 import { plural, unique } from "../../core/index.ts";
 import type { SourceLocation } from "../judge/index.ts";
-import { entriesOf, hasSucceeded, isAddedByPlan, type Ledger, type StepEntry } from "../../ledger/index.ts";
+import { entriesOf, hasSucceeded, hostName, isAddedByPlan, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { escapeOutput, keepLastChars } from "./escape.ts";
 import { UNKNOWN_TEXT } from "./format.ts";
 import { plainLines } from "./plain-text.ts";
@@ -77,14 +77,14 @@ export function describeLine({ header }: Ledger, { file, line }: SourceLocation)
   return file === header.runbook?.file ? `line ${line}` : `${file}:${line}`;
 }
 
-export function describeFailedStep({ at, step }: FailedStep): string {
+export function describeFailedStep(ledger: Ledger, { at, step }: FailedStep): string {
   const subject = step.planLine === undefined ? `Step "${step.id}"` : `The plan's own command for "${step.id}"`;
-  return `${subject} ${describeFailure(step)} (${at}).`;
+  return `${subject} ${describeFailure(ledger, step)} (${at}).`;
 }
 
 /** Continues the step's name, e.g. "failed on n1: exit 1". */
-function describeFailure(step: StepEntry): string {
-  const nodeSuffix = step.node === null ? "" : ` on ${step.node}`;
+function describeFailure(ledger: Ledger, step: StepEntry): string {
+  const nodeSuffix = step.node === null ? "" : ` on ${hostName(ledger, step.node)}`;
   return `failed${nodeSuffix}: ${stepOutcome(step).text}`;
 }
 
@@ -146,14 +146,29 @@ function hasStarted({ status }: StepEntry): boolean {
 
 /** Counts where the run departed from the runbook, because those parts were not tested. */
 export function describeStepCoverage(ledger: Ledger): readonly string[] {
-  const plan = ledger.header.runbook?.plan;
   const commands = countedCommandsOf(ledger);
   const started = commands.filter(({ runs }) => runs.length > 0);
-  if (plan === undefined || started.length === 0) return [];
+  if (ledger.header.runbook?.plan === undefined || started.length === 0) return [];
+
+  const departures = listDepartures(ledger);
+  const note = departures.length === 0 ? "" : ` (${departures.join(", ")})`;
+  const coverage = `${started.filter(isAsWritten).length} of ${commands.length} commands ran as written${note}.`;
+  return [coverage, ...describeAddedCommands(ledger)];
+}
+
+/** Whether all of the runbook's commands, and no others, ran as they stand. */
+export function hasRunAsWritten(ledger: Ledger): boolean {
+  return listDepartures(ledger).length === 0 && describeAddedCommands(ledger).length === 0;
+}
+
+function listDepartures(ledger: Ledger): readonly string[] {
+  const skippedSections = ledger.header.runbook?.plan?.skippedSections ?? [];
+  const commands = countedCommandsOf(ledger);
+  const started = commands.filter(({ runs }) => runs.length > 0);
 
   const countWith = (matches: (step: StepEntry) => boolean): number =>
     started.filter(({ runs }) => runs.some(matches)).length;
-  const sections = plan.skippedSections.length === 1 ? "section" : "sections";
+  const sections = skippedSections.length === 1 ? "section" : "sections";
   const countByDeparture = {
     "adapted for the drill": started.filter(({ how }) => how === "replaced").length,
     retried: countWith(({ retries }) => retries !== undefined),
@@ -162,15 +177,12 @@ export function describeStepCoverage(ledger: Ledger): readonly string[] {
     "failed and tolerated": countWith((step) => hasSucceeded(step) && step.exitCode !== 0),
     "waited for a quorum": countWith(({ waitingSinceMs }) => waitingSinceMs !== undefined),
     "in parallel": countWith(({ parallel }) => parallel !== undefined),
-    [`${sections} skipped`]: plan.skippedSections.length,
+    [`${sections} skipped`]: skippedSections.length,
   };
 
-  const departures = Object.entries(countByDeparture)
+  return Object.entries(countByDeparture)
     .filter(([, count]) => count !== 0)
     .map(([departure, count]) => `${count} ${departure}`);
-  const note = departures.length === 0 ? "" : ` (${departures.join(", ")})`;
-  const coverage = `${started.filter(isAsWritten).length} of ${commands.length} commands ran as written${note}.`;
-  return [coverage, ...describeAddedCommands(ledger)];
 }
 
 function isAsWritten({ how, runs }: CountedCommand): boolean {

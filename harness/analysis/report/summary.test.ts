@@ -42,7 +42,7 @@ test("shows the outcome, the measurements and the failed checks", () => {
 
   const bad = textOf(fromMarkdown(summaryOf(failed)));
   expect(bad).toContain("check acknowledged-writes-kept failed: acknowledged-writes-kept holds.");
-  expect(bad).toMatch(/^FAILED.*acknowledged-writes-kept.*full recovery.*note/s);
+  expect(bad).toMatch(/^FAILED.*acknowledged-writes-kept.*recovery time.*note/s);
 });
 
 test("renders any output of a failed step as code", () => {
@@ -90,5 +90,5 @@ test.each([
     objective.id === "rpo" ? { ...objective, limit: 60_000, measured, met: false } : objective,
   );
 
-  expect(summaryOf({ ...result, objectives }).includes("RPO 1m: missed")).toBe(isMissed);
+  expect(summaryOf({ ...result, objectives }).includes("RPO 1m missed")).toBe(isMissed);
 });

@@ -40,15 +40,15 @@ test("shows the result of a pass, and its limits in labelled rows", async () => 
 
 test("shows the cause and the stop in one code frame, with one help and the command to debug", async () => {
   expect(await recordedVerdict("drop-in-not-loaded")).toMatchInlineSnapshot(`
-    "FAILED  restore: stopped at line 11, because etcd has no quorum: it lists 3 voters (n1, n2 and n3), but only n2 runs
-
-      systemd started etcd on n2 with its old settings.
+    "FAILED  restore: systemd started etcd on n2 with its old settings; the runbook stopped at line 11
 
       restore.md
       10 | printf '[Service]\\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\\n' >/run/systemd/system/etcd.service.d/force.conf
          | ^ wrote /run/systemd/system/etcd.service.d/force.conf, which had no effect. systemd reads it only at a reload
       11 | timeout 6 systemctl restart etcd
          | ^ exit 124 on n2
+
+      etcd has no quorum: it lists 3 voters (n1, n2 and n3), but only n2 runs.
 
       help: After the command at line 10, run systemctl daemon-reload.
 
@@ -101,7 +101,7 @@ test("lists each line that failed under mayFail in a pass", () => {
 
 test("says how old the backup was if the revision was not bumped", async () => {
   expect(await recordedVerdict("no-bump")).toMatch(
-    /backup was 8 s and \d+ revisions old at the time of the fault\. Restoring a fresh one hides/,
+    /backup was 8 s and \d+ revisions old at the time of the fault\.\s+Restoring a fresh one hides/,
   );
 });
 

@@ -2,10 +2,11 @@
 import { styleText } from "node:util";
 import { printable, type Outcome } from "../../core/index.ts";
 import { numberBlocks, paragraphsOfBlock } from "./blocks.ts";
+import { describeHowToRecover } from "./causes.ts";
 import { escapeLine, keepFirstChars } from "./escape.ts";
 import type { Fact } from "./facts.ts";
 import { capitalize, toClause } from "./format.ts";
-import type { RunReport } from "./run-report.ts";
+import { objectiveFacts, type RunReport } from "./run-report.ts";
 
 export interface RenderVerdictOptions {
   /** Whether to colour with escape sequences. */
@@ -47,19 +48,21 @@ export function renderVerdict(report: RunReport, options: RenderVerdictOptions):
 
 /** Explains the failure of a drill that is paused. Leaves out the outcome and the figures, which are not final. */
 export function renderCause(report: RunReport): string {
-  return `${toSafeLine(report.headline)}\n\n${renderParagraphs(failureParagraphs(report))}`.trimEnd();
+  const paragraphs = [...failureParagraphs(report), describeHowToRecover(report.result)];
+  return `${toSafeLine(report.headline)}\n\n${renderParagraphs(paragraphs)}`.trimEnd();
 }
 
 function failureParagraphs({ blocks, explanation }: RunReport): readonly (readonly string[])[] {
   return [explanation, ...numberBlocks(blocks).flatMap(paragraphsOfBlock)];
 }
 
-function figureRows({ caveats, facts, objectives, result }: RunReport): readonly Fact[] {
+function figureRows(report: RunReport): readonly Fact[] {
+  const { caveats, facts, result } = report;
   const scenario = { label: "scenario", value: `${result.title} (seed ${result.seed})` };
 
   return [
     ...(result.outcome === "passed" ? [scenario] : []),
-    ...objectives.map(({ label, note, value }) => ({ label, value: `${value} (${note})` })),
+    ...objectiveFacts(report),
     ...[...facts, ...caveats].filter(({ isInVerdict }) => isInVerdict),
   ];
 }

@@ -153,7 +153,7 @@ test("filters the log by machine, level and text, until a link needs a hidden li
   };
   expect(await shown(2)).toEqual(["etcd-1", "etcd-2", "etcd-3"]);
 
-  await page.getByLabel("Machine").selectOption("etcd-1 (n2)");
+  await page.getByLabel("Machine").selectOption("etcd-1");
   expect(await shown(2)).toEqual(["etcd-1"]);
 
   await page.getByLabel("Level").selectOption("warnings and errors");

@@ -1,11 +1,10 @@
 /** Renders the RTO statement for a terminal, and as a printable page. */
 import { h } from "hastscript";
 import { plural } from "../../core/index.ts";
-import type { DrillResult } from "../judge/index.ts";
+import { figuresOf, type DrillResult } from "../judge/index.ts";
 import { capitalize, html, renderDocument, textTable } from "../report/index.ts";
 import { formatMeasured } from "./durations.ts";
-import { hostOf, lossOf, type ListedRun, type StatementRow, type RtoStatement } from "./rto-statement.ts";
-import { measuredRecoveryMs } from "./rto.ts";
+import { describeMiss, hostOf, type ListedRun, type StatementRow, type RtoStatement } from "./rto-statement.ts";
 
 const LIMITATIONS = [
   "The result applies to this fault, runbook, software version, amount of data and hardware. Production may differ in each.",
@@ -70,22 +69,23 @@ function subjectRows({ dates, scenario }: RtoStatement): readonly StatementRow[]
 }
 
 function describeLoss(result: DrillResult): string {
-  const { spanMs, writes } = lossOf(result);
-  if (writes === undefined) return "not known";
+  const { isLowerBound, lost, spanMs } = figuresOf(result).mainLoss;
+  if (lost === undefined) return "not known";
 
-  const amount = plural(writes, "write");
+  const amount = (isLowerBound ? "at least " : "") + plural(lost, "write");
   return spanMs === undefined ? amount : `${formatMeasured(spanMs)} (${amount})`;
 }
 
 function cellsOf({ result, classification }: ListedRun): readonly html.Cell[] {
-  const timeMs = measuredRecoveryMs(result);
+  const { recovery } = figuresOf(result);
+  const reason = classification === "missed" ? `: ${describeMiss(result)}` : "";
 
   return [
     h("a", { href: `../${encodeURIComponent(result.runId)}/report.html` }, result.runId),
     hostOf(result),
     String(result.seed),
-    TEXT_BY_CLASSIFICATION[classification],
-    Number.isFinite(timeMs) ? formatMeasured(timeMs) : "none",
+    TEXT_BY_CLASSIFICATION[classification] + reason,
+    recovery.state === "recovered" ? formatMeasured(recovery.timeMs.high) : recovery.state,
     describeLoss(result),
   ];
 }

@@ -2,12 +2,15 @@
 import { formatAge, formatBytes, listOf, plural, unique } from "../../core/index.ts";
 import {
   alertAndRunbookMs,
-  lostWritesOf,
+  figuresOf,
+  isAboutLostData,
   mayDiscard,
+  outcomeWithoutOwnRto,
   runRecord,
   totalOmittedMs,
   type Concession,
   type DrillResult,
+  type Loss,
 } from "../judge/index.ts";
 import type { LedgerHeader } from "../../ledger/index.ts";
 import {
@@ -16,7 +19,6 @@ import {
   describeRpo,
   describeSmallerDatabase,
   exceptionsOf,
-  lostSpansOf,
   summarizeConcessions,
 } from "../report/index.ts";
 import { formatDuration, formatMeasured } from "./durations.ts";
@@ -89,7 +91,7 @@ export function rtoStatement(unsortedRuns: readonly RtoRun[], claim: RtoClaim): 
   const paragraphs = decision.hasFailedBeforeFault
     ? []
     : [
-        [...describeOtherRuns(decision), ...describeSlowest(recoveries, validResults.length)],
+        [...describeMisses(runs), ...describeOtherRuns(decision), ...describeSlowest(recoveries, validResults.length)],
         [
           describeSetup(example, results),
           ...describeSmallerDatabase(example.header.spec, validResults),
@@ -141,9 +143,27 @@ function describeShare({ tally }: RtoDecision, { objectiveMs }: RtoClaim): strin
   return `${share} test recoveries met the RTO of ${formatDuration(objectiveMs)}.`;
 }
 
-function describeOtherRuns({ tally: { invalid, missed, slow } }: RtoDecision): readonly string[] {
+/** Counts the runs that missed the objective by their reason, e.g. "1 lost data, and 2 took too long." */
+function describeMisses(runs: readonly ListedRun[]): readonly string[] {
+  const misses = runs.filter(({ classification }) => classification === "missed");
+  const missesByReason = Map.groupBy(misses, ({ result }) => describeMiss(result));
+
+  const counts = [...missesByReason].map(([reason, { length }]) => `${length} ${reason}`);
+  return counts.length === 0 ? [] : [`${listOf(counts)}.`];
+}
+
+/** Why a run counts against the objective, in the past tense. */
+export function describeMiss(result: DrillResult): string {
+  const failures = result.findings.filter(({ outcome }) => outcome === "failed");
+  if (failures.some(isAboutLostData)) return "lost data";
+  if (result.stop !== undefined) return "stopped at a failed step";
+  if (figuresOf(result).recovery.state !== "recovered") return "did not recover";
+
+  return outcomeWithoutOwnRto(result) === "failed" ? "recovered, but failed another check" : "took too long";
+}
+
+function describeOtherRuns({ tally: { invalid, slow } }: RtoDecision): readonly string[] {
   const sentences: string[] = [];
-  if (missed > 0) sentences.push(`${missed} failed or took too long.`);
   if (slow > 0) sentences.push(`${slow} gave no reliable result, and may have missed the RTO.`);
   if (invalid > 0) sentences.push(`This excludes ${plural(invalid, "run")} without a reliable result.`);
   return sentences;
@@ -160,7 +180,7 @@ function describeSlowest(recoveries: readonly DrillResult[], validCount: number)
     const total = formatMeasured(totalRecoveryMs(slowest));
     sentences.push(`With an assumed ${listOf(assumptionsOf(slowest))}, the total is ${total}.`);
   }
-  if (slowest.measurements.newClusterMs !== undefined) {
+  if (figuresOf(slowest).conditions.newClusterMs !== undefined) {
     sentences.push("The time to create the new cluster is not counted.");
   }
   if (slowest.assumedReactionMs === null) {
@@ -182,53 +202,39 @@ function assumptionsOf(result: DrillResult): readonly string[] {
 }
 
 function describeSetup({ header, result }: RtoRun, results: readonly DrillResult[]): string {
-  const { measurements, startBackup, storeProgram } = result;
-  const sizes = results.flatMap((run) => run.measurements.dataBytes ?? []);
+  const { startBackup } = result;
+  const { application, storeName } = figuresOf(result);
+  const sizes = results.flatMap((run) => figuresOf(run).conditions.dataBytes ?? []);
   const size = sizes.length === 0 ? "an unknown amount" : formatBytes(medianWithCi(sizes).median);
   const origin = startBackup === undefined ? "test data" : `data from ${startBackup.file}`;
-  const data = `${size} of ${origin} in ${storeProgram}`;
+  const data = `${size} of ${origin} in ${storeName}`;
 
   const setup = header.spec.hasOwnSite
     ? `The tests used ${data}, on test machines with the configuration from your site.`
     : `The tests used ${data} and Drillbook's default machines, not a copy of production.`;
 
-  const { application } = measurements;
-  if (application === undefined || application.recoveredRows === null) return setup;
+  if (application?.back === undefined) return setup;
 
-  return `${setup} After the first recovery, ${application.name} had ${plural(application.recoveredRows, "row")}.`;
+  return `${setup} After the first recovery, ${application.name} had ${plural(application.back.rows, "row")}.`;
 }
 
 /** An application can keep all its data while the cluster's store loses writes, and the other way round. */
 function describeLosses(example: DrillResult, results: readonly DrillResult[]): readonly string[] {
-  const { application, newClusterMs } = example.measurements;
+  const { application, storeLoss } = figuresOf(example);
+  const figures = results.map(figuresOf);
   const rpo = describeRpo(example);
 
+  const applicationLosses = figures.flatMap((run) => run.application?.loss ?? []);
+  const storeLosses = figures.flatMap((run) => run.storeLoss ?? []);
   return [
-    ...(application === undefined ? [] : describeLoss(application.name, results.map(lossOf), rpo)),
-    ...(newClusterMs === undefined ? describeLoss(example.storeProgram, results.map(storeLossOf), rpo) : []),
+    ...(application === undefined ? [] : describeLoss(application.name, applicationLosses, rpo)),
+    ...(storeLoss === undefined ? [] : describeLoss(storeLoss.name, storeLosses, rpo)),
   ];
-}
-
-interface Loss {
-  /** Undefined if the loss was not measured. */
-  readonly writes: number | undefined;
-  /** Undefined unless only the latest writes are lost. */
-  readonly spanMs: number | undefined;
-}
-
-/** What the application has lost in one run or, without an application, the store. */
-export function lossOf(result: DrillResult): Loss {
-  if (result.measurements.application === undefined) return storeLossOf(result);
-  return { writes: lostWritesOf(result)?.low, spanMs: lostSpansOf(result).applicationMs };
-}
-
-function storeLossOf(result: DrillResult): Loss {
-  return { writes: result.measurements.writes.lost?.low, spanMs: lostSpansOf(result).storeMs };
 }
 
 /** The longest span and the highest count may come from different runs. */
 function describeWorstLoss(losses: readonly Loss[], rpo: string): string {
-  const mostWrites = plural(Math.max(...losses.map(({ writes = 0 }) => writes)), "acknowledged write");
+  const mostWrites = plural(Math.max(...losses.map(({ lost = 0 }) => lost)), "acknowledged write");
   const spansMs = losses.map(({ spanMs }) => spanMs);
   if (!spansMs.every((spanMs) => spanMs !== undefined)) return `up to ${mostWrites} per run (${rpo})`;
 
@@ -238,20 +244,20 @@ function describeWorstLoss(losses: readonly Loss[], rpo: string): string {
 function describeLoss(name: string, losses: readonly Loss[], rpo: string): readonly string[] {
   if (losses.length === 0) return [];
 
-  const actualLosses = losses.filter(({ writes = 0 }) => writes > 0);
-  const unmeasuredCount = losses.filter(({ writes }) => writes === undefined).length;
+  const actualLosses = losses.filter(({ lost = 0 }) => lost > 0);
+  const unmeasuredCount = losses.filter(({ isLowerBound, lost }) => lost === undefined || isLowerBound).length;
 
   const sentences: string[] = [];
   if (actualLosses.length > 0) sentences.push(`In these tests, ${name} lost ${describeWorstLoss(actualLosses, rpo)}.`);
   if (unmeasuredCount > 0) {
-    sentences.push(`Data loss in ${name} could not be measured in ${plural(unmeasuredCount, "run")}.`);
+    sentences.push(`Data loss in ${name} could not be fully measured in ${plural(unmeasuredCount, "run")}.`);
   }
 
   return sentences.length > 0 ? sentences : [`No acknowledged test write to ${name} was lost (${rpo}).`];
 }
 
 function describeBackup(results: readonly DrillResult[]): readonly string[] {
-  const agesMs = results.flatMap(({ measurements }) => measurements.backupAgeMs ?? []);
+  const agesMs = results.flatMap((result) => figuresOf(result).conditions.backupAgeMs ?? []);
   if (agesMs.length === 0) return [];
 
   const age = formatAge(Math.max(...agesMs));
@@ -288,7 +294,7 @@ function measuredRows(recoveries: readonly DrillResult[]): readonly StatementRow
     ]);
   }
 
-  const noisyCount = recoveries.filter(({ measurements }) => measurements.timeDisturbance !== undefined).length;
+  const noisyCount = recoveries.filter((result) => runRecord(result).isTimeDisturbed).length;
   if (noisyCount > 0) rows.push(["Busy host", `may have slowed down ${plural(noisyCount, "run")}`]);
   return rows;
 }
@@ -298,14 +304,14 @@ function assumedRows(result: DrillResult): readonly StatementRow[] {
 }
 
 function conditionRows({ header, result }: RtoRun): readonly StatementRow[] {
-  const { drillId, environment, fault, measurements } = result;
-  const { application, writes } = measurements;
+  const { drillId, environment, fault } = result;
+  const { application, mainLoss } = figuresOf(result);
   const record = runRecord(result);
 
   const start = header.spec.replacesCluster ? "when the new cluster is ready" : "the fault";
   const applicationClause = application ? `, and ${application.name} accepts writes and has its data` : "";
   const simulated = ["the machines and their network, on one host per run", "the monitoring alert", "the operator"];
-  const writeCount = count((application ?? writes).acknowledged);
+  const writeCount = count(mainLoss.acknowledged);
 
   return [
     ["Drill", drillId],

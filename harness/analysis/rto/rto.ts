@@ -1,5 +1,12 @@
 /** Uses an exact binomial test to decide whether a given percentage of recoveries meets a recovery time objective. */
-import { hasVerdict, mayDiscard, outcomeWithoutOwnRto, totalOmittedMs, type DrillResult } from "../judge/index.ts";
+import {
+  figuresOf,
+  hasVerdict,
+  mayDiscard,
+  outcomeWithoutOwnRto,
+  totalOmittedMs,
+  type DrillResult,
+} from "../judge/index.ts";
 import { ALPHA, binomialCdf } from "../statistics/index.ts";
 
 export interface RtoClaim {
@@ -31,7 +38,8 @@ export function runsNeeded(percentile: number): number {
 
 /** Returns Infinity if the run did not recover, or failed any check other than the drill's own RTO. */
 export function measuredRecoveryMs(run: DrillResult): number {
-  return outcomeWithoutOwnRto(run) === "failed" ? Infinity : (run.measurements.recoveryTimeMs.high ?? Infinity);
+  const { recovery } = figuresOf(run);
+  return recovery.state === "recovered" && outcomeWithoutOwnRto(run) !== "failed" ? recovery.timeMs.high : Infinity;
 }
 
 /** The time that counts against the objective, although the run did not spend it. */
@@ -45,8 +53,15 @@ export function totalRecoveryMs(run: DrillResult): number {
 
 /** Whether a run that was interrupted had already exceeded the objective. */
 export function isOverdue(run: DrillResult, objectiveMs: number): boolean {
-  const { high, low } = run.measurements.recoveryTimeMs;
-  return (high ?? low ?? 0) + assumedMs(run) > objectiveMs;
+  const { recovery } = figuresOf(run);
+  const elapsedMs = recovery.state === "recovered" ? recovery.timeMs.high : recovery.observedMs;
+  return elapsedMs + assumedMs(run) > objectiveMs;
+}
+
+/** The lower bound of `measuredRecoveryMs`. Infinity if the run did not recover. */
+export function shortestRecoveryMs(run: DrillResult): number {
+  const { recovery } = figuresOf(run);
+  return recovery.state === "recovered" ? recovery.timeMs.low : Infinity;
 }
 
 /** Whether the run says something about the objective. A step that timed out before it might still have met it. */
@@ -60,9 +75,11 @@ export function isValidFor(run: DrillResult, objectiveMs: number): boolean {
 
 /** Whether the run has missed the objective by no more than the host and Drillbook can explain. */
 function isExcusedMiss(run: DrillResult, objectiveMs: number): boolean {
-  const { possibleDelayMs = 0, recoveryTimeMs } = run.measurements;
+  const { recovery } = figuresOf(run);
+  if (recovery.state !== "recovered") return false;
+
   const longestMs = totalRecoveryMs(run);
-  const shortestMs = (recoveryTimeMs.low ?? 0) - possibleDelayMs + assumedMs(run);
+  const shortestMs = recovery.timeMs.low - recovery.possibleDelayMs + assumedMs(run);
   return Number.isFinite(longestMs) && longestMs > objectiveMs && shortestMs <= objectiveMs;
 }
 

@@ -2,6 +2,7 @@
 import { formatBytes, formatProbedRange, worstOutcome } from "../../core/index.ts";
 import {
   alertAndRunbookMs,
+  figuresOf,
   outcomeWithoutOwnRto,
   type Concession,
   type DrillResult,
@@ -10,7 +11,7 @@ import {
 import { hasSucceeded, type StepEntry } from "../../ledger/index.ts";
 import { markdownTable, mdEscape, seconds, summarizeConcessions, textTable } from "../report/index.ts";
 import { formatDuration } from "./durations.ts";
-import { assumedMs, isValidFor, measuredRecoveryMs, classifyRun, totalRecoveryMs } from "./rto.ts";
+import { assumedMs, isValidFor, measuredRecoveryMs, classifyRun, shortestRecoveryMs, totalRecoveryMs } from "./rto.ts";
 import { medianWithCi } from "../statistics/index.ts";
 import { renderSizesPlot } from "./sizes-plot.ts";
 
@@ -94,12 +95,12 @@ function tableOf(points: readonly Point[]): Table {
 
   const columns = row("data", ({ gigabytes }) => `${gigabytes} GB`);
   const rows = [
-    medianRow("database", formatBytes, ({ measurements }) => measurements.dataBytes),
+    medianRow("database", formatBytes, (result) => figuresOf(result).conditions.dataBytes),
     row("valid runs", ({ results, runs }) => `${results.length} of ${runs.length}`),
     row("recovery", describeRange),
     medianRow("time to detect", seconds, (result) => alertAndRunbookMs(result).alertWaitMs),
     ...stepRows,
-    medianRow("stabilizing", seconds, ({ measurements }) => measurements.parts.at(-1)?.durationMs),
+    medianRow("stabilizing", seconds, (result) => partsOf(result).at(-1)?.durationMs),
     row("baseline: copying the file once", ({ copyMs }) => seconds(copyMs)),
   ];
 
@@ -109,8 +110,13 @@ function tableOf(points: readonly Point[]): Table {
   return { columns, rows };
 }
 
-function stepsOf({ measurements }: DrillResult): RecoveryPart["steps"] {
-  return measurements.parts.flatMap(({ steps }) => steps);
+function partsOf(result: DrillResult): readonly RecoveryPart[] {
+  const { recovery } = figuresOf(result);
+  return recovery.state === "recovered" ? recovery.parts : [];
+}
+
+function stepsOf(result: DrillResult): RecoveryPart["steps"] {
+  return partsOf(result).flatMap(({ steps }) => steps);
 }
 
 function totalStepMs(result: DrillResult, id: string): number | undefined {
@@ -122,7 +128,7 @@ function describeRange({ highMs, results }: Point): string {
   if (highMs === Infinity) return "failed";
   if (highMs < 0) return "not known";
 
-  const fastestMs = Math.min(...results.map(({ measurements }) => measurements.recoveryTimeMs.low ?? 0));
+  const fastestMs = Math.min(...results.map(shortestRecoveryMs));
   return formatProbedRange(fastestMs, Math.max(...results.map(measuredRecoveryMs)));
 }
 
@@ -130,7 +136,7 @@ function pointOf(sample: SizeSample, objectiveMs: number): Point {
   const all = sample.runs.map(({ result }) => result);
   const results = all.filter((result) => isValidFor(result, objectiveMs));
   const highMs = Math.max(...results.map(totalRecoveryMs));
-  const lowMs = Math.min(...results.map((run) => (run.measurements.recoveryTimeMs.low ?? 0) + assumedMs(run)));
+  const lowMs = Math.min(...results.map((run) => shortestRecoveryMs(run) + assumedMs(run)));
   const point = { ...sample, results, lowMs, highMs };
   if (highMs > objectiveMs) return { ...point, outcome: "failed" };
 

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { exitCodeOf, printableLines } from "../../core/index.ts";
+import { exitCodeOf, plural, printableLines } from "../../core/index.ts";
 import { writeText } from "../../runner/terminal/index.ts";
 import type { CommandContext } from "../command.ts";
 
@@ -22,7 +22,8 @@ export function addHistoryCommand(program: Command, { exitWith, terminal }: Comm
       const { addedCount, hasUnreadableRun, totalCount, trends } = await updateHistory({ out, cwd, note });
 
       await writeText(stdout, printableLines(trends));
-      note(`Added ${addedCount} of ${totalCount} runs. Wrote history.html and metrics.prom to ${out}.`);
+      const added = addedCount === 0 ? "Found no new runs." : `Added ${plural(addedCount, "new run")}.`;
+      note(`${added} The history has ${plural(totalCount, "run")}. Wrote history.html and metrics.prom to ${out}.`);
       if (hasUnreadableRun) exitWith(exitCodeOf("broken"));
     });
 }

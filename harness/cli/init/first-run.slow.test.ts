@@ -51,6 +51,6 @@ test("takes a runbook from init to its verdict, with one command and no edited f
   const verdict = terminal.text().slice(terminal.text().indexOf("FAILED"));
   expect(verdict).toContain("--bump-revision");
   expect(verdict).toContain("every user can now read the data in /tmp/restore.db");
-  expect(verdict).toMatch(/Backup +\/var\/backups\/etcd\/latest\.db on etcd-a \(n1\)\r?\n/);
+  expect(verdict).toMatch(/Backup +\/var\/backups\/etcd\/latest\.db on etcd-a\r?\n/);
   expect(verdict).not.toContain("stopped at");
 });

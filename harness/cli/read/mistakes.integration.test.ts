@@ -1,5 +1,7 @@
 import { expect, test } from "vitest";
+import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
 import { crashLoop, defineDrill, etcd, kind, loseData, loseMachines } from "../../index.ts";
+import { resolvePlan } from "../../runbook/index.ts";
 import { findMistakesInMarkdown } from "./mistakes.ts";
 
 const RUNBOOK = {
@@ -21,6 +23,19 @@ test.for([
   const { mistakes } = await findMistakesInMarkdown(RUNBOOK, [], drill);
 
   expect(mistakes.some((mistake) => mistake.rule === rule)).toBe(isNoted);
+});
+
+test.for([
+  { targets: "one", rules: ["restored-into-live-cluster"] },
+  { targets: "majority", rules: ["restore-into-live-folder", "no-member-flags", "no-revision-bump"] },
+] as const)("notes $rules if the failed member is restored after $targets lost data", async ({ rules, targets }) => {
+  const drill = { ...defineDrill({ title: "t", cluster: etcd(), fault: loseData({ targets }) }), id: "d" };
+  const text = "```sh\netcdutl snapshot restore a.db --data-dir /var/lib/etcd\n```\n";
+  const source = sourceOf(text, { steps: [{ block: "restore", on: "failed" }] });
+
+  const { mistakes } = await findMistakesInMarkdown(source, resolvePlan(source, null).plannedCommands, drill);
+
+  expect(mistakes.map(({ rule }) => rule)).toEqual(rules);
 });
 
 test("accepts a restore with etcdctl if no drill gives the version of etcd", async () => {

@@ -83,6 +83,7 @@ function factsOf(drill: Drill | null): DrillFacts | undefined {
     memberCount: platform.members.length,
     hasApiServers: platform.workloadKind === "objects",
     deletesAll: fault.destroysAllData === true ? DELETED_BY_FAULT[fault.id] : undefined,
+    sparesQuorum: fault.sparesQuorum === true,
   };
 }
 

@@ -128,8 +128,9 @@ export class Debugger implements AsyncDisposable {
 
     const machines = machinesWithShell(shellOptions.target).map(({ name }) => name);
     const message = await causeSoFar("failed-drill");
+    const hostNames = Object.fromEntries(run.hostNames ?? []);
     await interventionHandler(
-      { runId: run.runId, reason: "failed-drill", message, choices: ["stop"], machines, files: [] },
+      { runId: run.runId, reason: "failed-drill", message, choices: ["stop"], machines, hostNames, files: [] },
       run.signal,
     );
   }
@@ -171,6 +172,7 @@ export class Debugger implements AsyncDisposable {
     const hasFailed = (name: string): number => Number(failures.some(({ node }) => node === name));
     const names = machinesWithShell(target).map(({ name }) => name);
     const machines = names.toSorted((first, second) => hasFailed(second) - hasFailed(first));
+    const hostNames = Object.fromEntries(run.hostNames ?? []);
     const files = filesOf(options.runbook);
     let { message } = question;
 
@@ -180,7 +182,7 @@ export class Debugger implements AsyncDisposable {
       : question.choices;
 
     for (;;) {
-      const pause: Pause = { ...question, runId: run.runId, message, choices, machines, files };
+      const pause: Pause = { ...question, runId: run.runId, message, choices, machines, hostNames, files };
       const choice = await interventionHandler(pause, run.signal);
       if (choice === "stop") return choice;
 

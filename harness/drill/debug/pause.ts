@@ -10,6 +10,8 @@ export interface Pause {
   readonly choices: readonly InterventionChoice[];
   /** The machines that have a shell. That of a failed step is first. */
   readonly machines: readonly string[];
+  /** The user's names for those machines that have one. Default: none. */
+  readonly hostNames?: Readonly<Record<string, string>>;
   /** What the user may edit before continuing. */
   readonly files: readonly string[];
 }

@@ -4,6 +4,7 @@ import { DrillError, messageOf } from "../../core/index.ts";
 import type { FaultEntry, LedgerFeed, Recorder } from "../../ledger/index.ts";
 import { countWorkloadWrites } from "./client-writes.ts";
 import type {
+  BlastRadius,
   ChosenTargets,
   Fault,
   FaultContext,
@@ -26,7 +27,7 @@ export interface ArmOptions extends Omit<FaultContext, "countWrites" | "workstat
 export interface ArmedFault extends AsyncDisposable {
   readonly targets: readonly string[];
   /** Affected resources, one per line, printed before the injection. */
-  readonly blastRadius: readonly string[];
+  readonly blastRadius: BlastRadius;
   /** The data of lost members, if any. The drill later restarts those members, to check that they are rejected. */
   readonly oldData: OldData | null;
   /** How long the fault lasts and how to end it. Null for a permanent fault. */
@@ -109,7 +110,7 @@ export async function armDefinition<T extends ChosenTargets>(
 
   const selection = await select(fault, context);
   const targets = selection.nodes.map(({ name }) => name);
-  const blastRadius = fault.blastRadius?.(selection) ?? targets.map((name) => `${name}: ${fault.effect}`);
+  const blastRadius = fault.blastRadius?.(selection) ?? targets.map((node) => ({ node, effect: fault.effect }));
 
   const recordEvent = (event: FaultEntry["event"]): void => {
     recorder.record({

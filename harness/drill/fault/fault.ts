@@ -32,6 +32,8 @@ export interface Fault {
    * during the recovery.
    */
   readonly destroysAllData?: boolean;
+  /** Set if the members that the fault does not hit are a majority. Only built-in faults with `targets` say so. @internal */
+  readonly sparesQuorum?: boolean;
   /** Set if the fault makes a new cluster, so that nothing of the old one is checked. @internal */
   readonly replacesCluster?: true;
   /** Injects the fault again, so that `--debug` can try an edited runbook on the same cluster. @internal */
@@ -137,6 +139,9 @@ export type Probe<T = Pick<ChosenTargets, "nodes">> = (targets: T, context: Prob
 /** A function that checks whether a symptom is present. It returns a boolean, or an `Observation` with details. */
 export type Symptom<T = ChosenTargets> = (targets: T, context: ProbeContext) => Promise<Observation | boolean>;
 
+/** What a fault affects. For an item with a `node`, reports put the user's host name before its `effect`. */
+export type BlastRadius = readonly (string | { readonly node: string; readonly effect: string })[];
+
 /** The input of `defineFault`. `T` is what `choose` returns. */
 export interface FaultDefinition<T extends ChosenTargets = ChosenTargets> extends Omit<
   Fault,
@@ -149,6 +154,7 @@ export interface FaultDefinition<T extends ChosenTargets = ChosenTargets> extend
   | "on"
   | "repeat"
   | "replacesCluster"
+  | "sparesQuorum"
   | "symptoms"
 > {
   /** The members to hit. Give either this or `choose`. */
@@ -156,7 +162,7 @@ export interface FaultDefinition<T extends ChosenTargets = ChosenTargets> extend
   /** Chooses the target nodes, and gathers any state that the injection and the probes need. Must not break anything. */
   readonly choose?: (context: FaultContext) => T | Promise<T>;
   /** Affected resources, one per line, printed before the injection. Default: `effect` for each target. */
-  readonly blastRadius?: (targets: T) => readonly string[];
+  readonly blastRadius?: (targets: T) => BlastRadius;
   /**
    * Waits for the right moment to inject. If the workload's writes stall at that moment, Drillbook calls it again, up
    * to twice. Default: no wait.

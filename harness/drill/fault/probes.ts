@@ -3,7 +3,7 @@ import { get, type IncomingMessage } from "node:http";
 import { get as getOverTls } from "node:https";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { formatMs, waitUntil } from "../../core/index.ts";
+import { formatMs, hostNameOf, waitUntil } from "../../core/index.ts";
 import { processState } from "../../sandbox/machine/index.ts";
 import { currentUrl, dataDirsOf, initialMembersOf, type Attempt, type ClusterNode } from "../../sandbox/store/index.ts";
 import type { FaultPlatform, Observation, Probe, ProbeContext, Targets } from "./fault.ts";
@@ -47,7 +47,9 @@ export function onEveryNode(
   return async ({ nodes }, context) => {
     const observations = await Promise.all(nodes.map(async (node) => toObservation(await probe(node, context))));
     const results = new Set(observations.map(({ seen }) => seen));
-    const detail = observations.map((observation, index) => `${nodes[index]?.name}: ${observation.detail}`).join(", ");
+    const detail = nodes
+      .map(({ name }, index) => `${hostNameOf(context.run, name)}: ${observations[index]?.detail}`)
+      .join(", ");
 
     // One node with this result decides for all.
     const decisive = context.when === "recovered";
@@ -71,7 +73,10 @@ export const replyTimeoutOf = (when: ProbeContext["when"]): { readonly timeoutMs
 /** Checks that the member is reachable but does not acknowledge a write. */
 export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when }: ProbeContext): Promise<Observation> {
   await using client = cluster.openClient(name, replyTimeoutOf(when));
-  return observeNotAcknowledged(await client.put(PROBE_KEY, `${run.runId}/${when}`), `a write through ${name}`);
+  return observeNotAcknowledged(
+    await client.put(PROBE_KEY, `${run.runId}/${when}`),
+    `a write through ${hostNameOf(run, name)}`,
+  );
 }
 
 /** Checks for quorum loss: the first member that is not a target must be reachable, but fail to acknowledge a write. */
@@ -166,9 +171,8 @@ const DOCKER_API_TIMEOUT_MS = 5000;
  * @throws on a timeout or an API error.
  */
 export async function probeDockerEmpty(node: ClusterNode, kind: "containers" | "images"): Promise<Observation> {
-  const { machine, name } = node;
-  const [, socketPath] = /^unix:\/\/(.+)$/.exec(machine.engine()?.host ?? "") ?? [];
-  if (socketPath === undefined) return { seen: null, detail: `${name} has no Docker socket` };
+  const [, socketPath] = /^unix:\/\/(.+)$/.exec(node.machine.engine()?.host ?? "") ?? [];
+  if (socketPath === undefined) return { seen: null, detail: "there is no Docker socket" };
 
   const request = get({ socketPath, path: PATHS[kind], signal: AbortSignal.timeout(DOCKER_API_TIMEOUT_MS) });
   const response = await new Promise<IncomingMessage>((resolve, reject) =>
@@ -179,9 +183,9 @@ export async function probeDockerEmpty(node: ClusterNode, kind: "containers" | "
   if (response.statusCode !== 200) throw new Error(`the engine answered ${response.statusCode}: ${body}`);
 
   const items: unknown = JSON.parse(body);
-  if (!Array.isArray(items)) return { seen: null, detail: `the engine of ${name} does not answer with a list` };
+  if (!Array.isArray(items)) return { seen: null, detail: "the engine does not answer with a list" };
 
-  return { seen: items.length === 0, detail: `the engine of ${name} lists ${items.length} ${kind}` };
+  return { seen: items.length === 0, detail: `the engine lists ${items.length} ${kind}` };
 }
 
 const KUBELET_PORT = 10_250;

@@ -69,7 +69,7 @@ test("chooses the same distinct nodes for the same seed, and says so", () => {
         run: { random: seededRandom(seed) },
       });
 
-      expect(chosen.startsWith(`${targets}: `)).toBe(true);
+      expect(chosen.startsWith(targets)).toBe(true);
       expect(chosen.includes("the seed chose")).toBe(targets !== "all");
     }),
   );

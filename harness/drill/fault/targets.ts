@@ -94,22 +94,22 @@ export function chooseTargets(targets: Targets, context: TargetContext): ChosenT
   }
 
   if (targets === "one" && chosenMember !== undefined) {
-    return { nodes: [nodeNamed(nodes, chosenMember)], rationale: `one: ${chosenMember}, as requested` };
+    return { nodes: [nodeNamed(nodes, chosenMember)], rationale: "one, as requested" };
   }
 
   const members = statuses
     .filter((status) => status.answered && status.memberId !== null)
     .toSorted((a, b) => (a.node < b.node ? -1 : 1));
 
-  const { count, candidates, reason } = candidatesOf(targets, members);
+  const { count, candidates } = candidatesOf(targets, members);
   if (count < 1 || candidates.length < count) {
     throw new DrillError("harness", "fault", `${targets} matches no member: ${members.length} members answer`);
   }
 
   const pickedStatuses = new Set(shuffle(candidates, run.random.fork("targets")).slice(0, count));
   const names = candidates.filter((status) => pickedStatuses.has(status)).map(({ node }) => node);
-  const seedNote = candidates.length > count ? `; the seed chose ${names.join(", ")}` : "";
-  const rationale = `${targets}: ${reason}${seedNote}`;
+  const seedNote = candidates.length > count ? ", which the seed chose" : "";
+  const rationale = `${targets}${seedNote}`;
 
   const selection = { nodes: names.map((name) => nodeNamed(nodes, name)), rationale };
   const [node] = selection.nodes;
@@ -170,11 +170,10 @@ function candidatesOf(selector: TargetSelector, members: readonly MemberStatus[]
     const leader = agreedLeader(members);
     const candidates = selector === "leader" ? [leader] : members.filter((status) => status !== leader);
 
-    return { count: countOf(selector, members.length), candidates, reason: `${leader.node} leads` };
+    return { count: countOf(selector, members.length), candidates };
   }
 
-  const reason = `of ${members.map(({ node }) => node).join(", ")}`;
-  return { count: countOf(selector, members.length), candidates: members, reason };
+  return { count: countOf(selector, members.length), candidates: members };
 }
 
 /** The leader that all members agree on. */

@@ -1,6 +1,6 @@
 /** What observers know of a running drill, and the helpers that they share with its phases. */
 import type { Cluster, Platform } from "../../sandbox/cluster/index.ts";
-import { tryOr, type RunContext } from "../../core/index.ts";
+import { hostNameOf, tryOr, type RunContext } from "../../core/index.ts";
 import type { DrillSpec, LedgerFeed, MemberStatus, Recorder } from "../../ledger/index.ts";
 import type { MachineDriver } from "../../sandbox/machine/index.ts";
 import { memberNodes, startingNodes, type NodeInfo } from "../../analysis/measure/index.ts";
@@ -76,9 +76,14 @@ export async function statusesOf(
   return Promise.all(cluster.nodes.map(async ({ name }) => cluster.status(name, { timeoutMs, ...options })));
 }
 
-/** Returns each node's name, peer URL and whether it starts as member or spare, in the form that the ledger uses. */
-export function nodeInfosOf({ cluster }: Pick<ObserverContext, "cluster">): readonly NodeInfo[] {
-  return cluster.nodes.map(({ name, peerUrl, initialRole }) => ({ node: name, peerUrl, initialRole }));
+/** Returns each node's name, host name, peer URL and whether it starts as member or spare. */
+export function nodeInfosOf({ cluster, run }: Pick<ObserverContext, "cluster" | "run">): readonly NodeInfo[] {
+  return cluster.nodes.map(({ name, peerUrl, initialRole }) => ({
+    node: name,
+    host: hostNameOf(run, name),
+    peerUrl,
+    initialRole,
+  }));
 }
 
 /** The nodes in the current member list, or the initial members if no list is available. */

@@ -1,5 +1,5 @@
 /** Decides from member status which node plays each runbook role (e.g. `survivor`). */
-import { DrillError } from "../../core/index.ts";
+import { DrillError, hostNameOf } from "../../core/index.ts";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { statusesOf } from "../observe/context.ts";
 import { variablesOf, type Target } from "../../runbook/index.ts";
@@ -93,7 +93,8 @@ function recordRoles(
     assignedRoles.some((binding) => binding.role === role && (binding.node ?? node) !== node),
   );
   if (reassignedRole !== undefined) {
-    const message = `the backup steps used ${reassignedRole.node} as ${reassignedRole.role}, but the leader has changed since. Run the drill again`;
+    const host = hostNameOf(run, reassignedRole.node ?? "");
+    const message = `the backup steps used ${host} as ${reassignedRole.role}, but the leader has changed since. Run the drill again`;
     throw new DrillError("environment", "diagnosis", message);
   }
 

@@ -25,6 +25,7 @@ export {
 } from "./spec.ts";
 export { runPhases, type RunPhasesOptions } from "./run-phases.ts";
 export { withWorkers } from "../observe/context.ts";
+export { watchServices } from "./services.ts";
 export { settingsOf } from "./settings.ts";
 export { bindRunbook, drillPlan, runEnvOf } from "./bind-runbook.ts";
 export { bindCode, loadDrillCode } from "./bind-code.ts";

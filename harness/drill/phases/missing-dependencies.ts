@@ -4,7 +4,7 @@
  */
 import { posix } from "node:path";
 import { inventoryOf, type Inventory } from "../../sandbox/cluster/index.ts";
-import { DrillError, listOf, redact, tryOr } from "../../core/index.ts";
+import { DrillError, hostNameOf, listOf, redact, tryOr } from "../../core/index.ts";
 import { hasSucceeded, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
 import type { MachineDriver } from "../../sandbox/machine/index.ts";
 import { machinesOf, type ObserverContext } from "../observe/context.ts";
@@ -111,8 +111,9 @@ export class DependencyWatch {
     const lines = firstOfEach(missing).map((dependency) => {
       const { kind, name } = dependency;
       const machine = this.#machineOf(dependency, node);
+      const hostName = hostNameOf(this.#ctx.run, machine);
       const fact =
-        kind === "user" ? `The drill's machines have no user "${name}".` : `There is no ${name} on ${machine}.`;
+        kind === "user" ? `The drill's machines have no user "${name}".` : `There is no ${name} on ${hostName}.`;
 
       const host = machine === WORKSTATION_ROLE ? undefined : machine;
       return `${fact} If it exists there in production, ${describeHowToAdd(dependency, this.#inventory, host)}.`;
@@ -177,7 +178,9 @@ export class DependencyWatch {
     const lacking = [...this.#before].filter(([, survey]) => !survey.has(dependency)).map(([name]) => name);
     if (lacking.length === this.#before.size) return `${message} ${fix}`;
 
-    return `Other machines have the program "${dependency.name}", but not ${dependency.machine ?? listOf(lacking)}. ${fix}`;
+    const machines = dependency.machine === undefined ? lacking : [dependency.machine];
+    const hosts = listOf(machines.map((machine) => hostNameOf(this.#ctx.run, machine)));
+    return `Other machines have the program "${dependency.name}", but not ${hosts}. ${fix}`;
   }
 }
 

@@ -1,9 +1,10 @@
 /**
  * Detects that a command which starts a member is waiting for a quorum. An operator would then open another terminal
- * and start the next member.
+ * and start the next member. Also detects that such a command waits in vain.
  */
-import { sleepUnlessAborted } from "../../core/index.ts";
-import type { MemberStatus, ProcessEntry } from "../../ledger/index.ts";
+import { isRefusedByAllPeers, isStartEntry, type StartEntry } from "../../analysis/measure/index.ts";
+import { shellQuote, sleepUnlessAborted } from "../../core/index.ts";
+import type { MemberStatus } from "../../ledger/index.ts";
 import type { MachineDriver } from "../../sandbox/machine/index.ts";
 import type { QuorumObserver, QuorumWatch } from "../../runbook/index.ts";
 import type { ClusterNode } from "../../sandbox/store/index.ts";
@@ -15,15 +16,15 @@ const POLL_EVERY_MS = 100;
 
 export class QuorumWatcher implements QuorumObserver, Disposable {
   readonly #ctx: PhaseContext;
-  readonly #starts: ProcessEntry[] = [];
   /** The cluster in the data directory of each node's latest start. Null if it had no data. */
   readonly #clusterIdByNode = new Map<string, string | null>();
+  readonly #startEntries: StartEntry[] = [];
   readonly #subscription: Disposable;
 
   constructor(ctx: PhaseContext) {
     this.#ctx = ctx;
     this.#subscription = ctx.ledger.subscribe((entry) => {
-      if (entry.kind === "process" && entry.event === "started") this.#starts.push(entry);
+      if (isStartEntry(entry)) this.#startEntries.push(entry);
       if (entry.kind === "member-state") this.#clusterIdByNode.set(entry.node, entry.data?.clusterId ?? null);
     });
   }
@@ -45,6 +46,18 @@ export class QuorumWatcher implements QuorumObserver, Disposable {
       }
       return false;
     };
+  }
+
+  async isStartHopeless(machine: MachineDriver, unit: string, sinceMs: number): Promise<boolean> {
+    const { cluster, spec } = this.#ctx;
+    // An expected failure may include the missed RTO, which only the full wait shows.
+    if (spec.expected.kind !== "passed") return false;
+
+    const node = cluster.nodes.find((candidate) => candidate.machine === machine);
+    if (node?.process !== unit) return false;
+
+    const evidence = { entries: this.#startEntries, nodes: cluster.nodes };
+    return isRefusedByAllPeers(evidence, node.name, sinceMs) && (await awaitsReadiness(node));
   }
 
   [Symbol.dispose](): void {
@@ -69,7 +82,10 @@ export class QuorumWatcher implements QuorumObserver, Disposable {
   }
 
   async #waitsForPeers(node: ClusterNode, blockStartMs: number): Promise<boolean> {
-    const start = this.#starts.findLast((entry) => entry.node === node.name && entry.process === node.process);
+    const events = this.#startEntries.filter((entry) => entry.kind === "process");
+    const start = events.findLast(
+      (entry) => entry.event === "started" && entry.node === node.name && entry.process === node.process,
+    );
     if (start?.actor !== "runbook" || start.atMs < blockStartMs) return false;
     if (this.#ctx.run.clock.nowMs() - start.atMs < WAITS_AFTER_MS) return false;
 
@@ -81,6 +97,13 @@ export class QuorumWatcher implements QuorumObserver, Disposable {
     const { cluster, settings } = this.#ctx;
     return cluster.status(name, { timeoutMs: settings.clusterProbeTimeoutMs });
   }
+}
+
+/** Whether systemd waits for the member to report that it is ready. Any other start may succeed without a quorum. */
+async function awaitsReadiness(node: ClusterNode): Promise<boolean> {
+  const command = `systemctl show --property=Type,SubState ${shellQuote(node.process)}`;
+  const properties = (await node.run(command).catch(() => "")).split("\n");
+  return properties.includes("Type=notify") && properties.includes("SubState=start");
 }
 
 function isRunning({ machine, process }: ClusterNode): boolean {

@@ -2,6 +2,7 @@
  * Reads all keys from each member after the workload stops. A final write, the marker, shows when a member has caught
  * up. Each member is read at its own revision of the marker, because diverged members can disagree on that revision.
  */
+import { hostNameOf } from "../../core/index.ts";
 import type { ReadBackPass } from "../../ledger/index.ts";
 import { currentMembers, statusesOf } from "../observe/context.ts";
 import { hashValue, type ClusterNode, type Marker } from "../../sandbox/store/index.ts";
@@ -69,7 +70,7 @@ async function writeMarker(
       ledger.record({ kind: "marker", atMs: run.clock.nowMs(), pass, ...markerFields });
       return { key, value, revision };
     }
-    reasons.push(`${node.name}: ${reason ?? outcome}`);
+    reasons.push(`${hostNameOf(run, node.name)}: ${reason ?? outcome}`);
   }
 
   const reason = members.length === 0 ? "no member answers" : reasons.join("; ");

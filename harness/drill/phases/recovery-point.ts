@@ -28,7 +28,7 @@ export async function findRecoveryPoint(
   if (spec.store.unsupported.revisions === undefined) {
     const revision = statuses.find((status) => status.node === node)?.revision ?? null;
     if (revision === null) return { reason: "the survivor reported no revision" };
-    return { revision, reason: `${node} had committed and applied up to this revision when it was diagnosed` };
+    return { revision, reason: "the survivor had committed and applied up to this revision when it was diagnosed" };
   }
   return recordSurvivorKeys(ctx, node);
 }
@@ -55,6 +55,6 @@ async function recordSurvivorKeys({ cluster, ledger, run }: PhaseContext, node: 
     page = await pages.next();
   }
 
-  if (!page.value.complete) return { reason: `what ${node} holds could not be read: ${page.value.reason}` };
-  return { values: { node, keys }, reason: `${node} had these values when it was diagnosed` };
+  if (!page.value.complete) return { reason: `what the survivor holds could not be read: ${page.value.reason}` };
+  return { values: { node, keys }, reason: "the survivor had these values when it was diagnosed" };
 }

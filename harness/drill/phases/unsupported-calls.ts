@@ -1,6 +1,6 @@
 /** Detects calls that a simulated program does not support. They break the drill, and do not fail the runbook. */
 import { posix } from "node:path";
-import { docsPath, DrillError, redact, tryOr } from "../../core/index.ts";
+import { docsPath, DrillError, hostNameOf, redact, tryOr } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import type { Disk } from "../../sandbox/machine/index.ts";
 import type { Span } from "../../analysis/measure/index.ts";
@@ -52,7 +52,9 @@ export function watchUnsupportedCalls(
     const atMs = toRunMs(atUnixMs);
     const running = steps.filter(({ endMs, startMs }) => (startMs ?? Infinity) <= atMs && atMs <= (endMs ?? 0));
     const step = running.find((candidate) => candidate.node === node) ?? running[0];
-    return step === undefined ? `on ${node}` : `${step.file ?? runbook?.file}:${step.line}, on ${node}`;
+
+    const host = hostNameOf(run, node);
+    return step === undefined ? `on ${host}` : `${step.file ?? runbook?.file}:${step.line}, on ${host}`;
   };
 
   return {

@@ -1,5 +1,5 @@
 /** Checks that etcd's next minor version starts on the recovered data, which can fail (etcd-io/etcd#19557). */
-import { PROGRAM, redact } from "../../core/index.ts";
+import { hostNameOf, PROGRAM, redact } from "../../core/index.ts";
 import type { OperationOutcome, UpgradedMember } from "../../ledger/index.ts";
 import { currentMembers } from "../observe/context.ts";
 import { electionTimeoutMsOf } from "../../sandbox/cluster/index.ts";
@@ -42,7 +42,9 @@ export async function tryUpgrade(ctx: PhaseContext, keepCluster: boolean): Promi
   const logs = await Promise.all(members.map(async ({ machine, process }) => readProcessLog(machine, process)));
   const starts = await Promise.all(members.map(async ({ name }) => ({ name, isUpgraded: await startUpgraded(name) })));
   const unchanged = starts.find(({ isUpgraded }) => !isUpgraded);
-  if (unchanged !== undefined) return recordUpgrade(`Drillbook could not switch ${unchanged.name} to the next version`);
+  if (unchanged !== undefined) {
+    return recordUpgrade(`Drillbook could not switch ${hostNameOf(ctx.run, unchanged.name)} to the next version`);
+  }
 
   const withinMs = WRITE_WITHIN_MS + corruptionCheckMs(ctx, members.length);
   const writeOutcomes = await Promise.all(members.map(async (member) => writeWithRetries(ctx, member, withinMs)));

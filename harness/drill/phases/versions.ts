@@ -1,4 +1,4 @@
-import { DrillError, matchesVersion } from "../../core/index.ts";
+import { DrillError, hostNameOf, matchesVersion } from "../../core/index.ts";
 import { initialMembersOf } from "../../sandbox/store/index.ts";
 import type { PhaseContext } from "./stage.ts";
 
@@ -16,7 +16,7 @@ export async function recordVersions(
       ledger.record({ kind: "server-version", atMs: run.clock.nowMs(), node, name, version });
       if (matchesVersion(version, wanted[name] ?? version)) continue;
 
-      const message = `${node} runs ${name} ${version}, not ${wanted[name]}: the platform does not apply that version.`;
+      const message = `${hostNameOf(run, node)} runs ${name} ${version}, not ${wanted[name]}: the platform does not apply that version.`;
       throw new DrillError("usage", "provision", message);
     }
   }

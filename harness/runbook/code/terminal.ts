@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { realpathSync } from "node:fs";
 import { dirname, join, posix, relative } from "node:path";
-import { isInside, runSecrets, shellQuote, type RunContext } from "../../core/index.ts";
+import { hostNameOf, isInside, runSecrets, shellQuote, type RunContext } from "../../core/index.ts";
 import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type MachineDriver } from "../../sandbox/machine/index.ts";
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import { addArguments } from "../secrets.ts";
@@ -211,7 +211,8 @@ async function evaluate(
     const output = await runOn(machine, `cd ${shellQuote(folderOf(code))} && ${command}`, limits);
     if (output !== "" || mayBeEmpty) return output;
 
-    throw new EmptyValueError(`${code.file} cannot start: ${word} printed nothing on ${machine.name}`);
+    const host = hostNameOf(options.run, machine.name);
+    throw new EmptyValueError(`${code.file} cannot start: ${word} printed nothing on ${host}`);
   });
 }
 

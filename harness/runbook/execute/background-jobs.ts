@@ -22,6 +22,10 @@ export class BackgroundJobs implements Disposable {
     this.#options = options;
   }
 
+  get isAnyRunning(): boolean {
+    return this.#runningPids.size > 0;
+  }
+
   /** Call this at the end of a step, with all jobs that the shell then has. */
   update(pids: readonly number[], stepStartMs: number): void {
     this.#end((pid) => !pids.includes(pid));

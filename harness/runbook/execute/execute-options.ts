@@ -39,10 +39,12 @@ export interface ChangeObserver {
  */
 export type QuorumWatch = (machine: MachineDriver, signal: AbortSignal) => Promise<boolean>;
 
-/** Lets a Markdown block begin on the next machine while a start waits for a quorum. */
+/** Tells whether a start waits for a quorum, so that the next machine can begin, and whether it waits in vain. */
 export interface QuorumObserver {
   /** Call it when a block for several machines begins. */
   watchBlock(): QuorumWatch;
+  /** Whether the unit runs the machine's member, was started after `sinceMs`, and can never become ready. Never throws. */
+  isStartHopeless?(machine: MachineDriver, unit: string, sinceMs: number): Promise<boolean>;
 }
 
 /** The cluster that the steps operate on. */

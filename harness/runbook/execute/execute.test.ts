@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { seededRandom, type RunContext } from "../../core/index.ts";
 import { manualClock, type ManualClock } from "../../../fixtures/in-memory/manual-clock.ts";
 import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
@@ -340,6 +340,32 @@ test.for(["on=n1,n3", "on=n1,n3 parallel=machines"])(
     expect(steps()).toMatchObject([{ exitCode: 1 }, { status: "cancelled" }, { status: "skipped" }]);
   },
 );
+
+test.for([
+  {
+    condition: "nothing else runs",
+    jobPids: [],
+    ending: { status: "cancelled", hopelessBecause: "different-clusters" },
+  },
+  { condition: "a background job runs", jobPids: [7], ending: { status: "ran" } },
+])("decides whether to cancel a hopeless start if $condition", async ({ ending, jobPids }) => {
+  // The fake machine has no processes, so a poll would end the job.
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
+
+  const runbook = runbookOf("```sh on=n1\nrepair\nsystemctl start etcd\n```\n");
+  const quorum = { watchBlock: () => async () => false, isStartHopeless: async () => true };
+  const script: Script = async (block, { onJobs, signal }) => {
+    if (block === "repair") onJobs?.(jobPids);
+    else for (let second = 0; second < 3; second++) await clock.advance(1000);
+
+    signal.throwIfAborted();
+    return RAN;
+  };
+
+  await executeRunbook(options([], script, { quorum, runbook }));
+  expect(steps()).toMatchObject([{ exitCode: 0 }, ending]);
+});
 
 test("lets a parallel step end after a failure if it does not wait for a quorum", async () => {
   const decision = Promise.withResolvers<void>();

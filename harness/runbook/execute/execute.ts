@@ -1,6 +1,6 @@
 /** Runs a runbook's steps in order on their machines and records the results. Stops at the first failure. */
 import { basename, join, posix } from "node:path";
-import { runSecrets } from "../../core/index.ts";
+import { hostNameOf, runSecrets } from "../../core/index.ts";
 import { hasSucceeded, type Recorder, type RunbookPart, type StepEntry } from "../../ledger/index.ts";
 import { ownToolsVariables, UNSET_LIST_VARIABLE, type ShellSession } from "../../sandbox/machine/index.ts";
 import { BackgroundJobs } from "./background-jobs.ts";
@@ -14,6 +14,7 @@ import {
   type StartOptions,
   type Target,
 } from "./execute-options.ts";
+import { HopelessStarts, type IsHopeless } from "./hopeless-starts.ts";
 import { atOnce, cancelIfWaitingAfterStop, inTurn, type AwaitWaiting, type Lane } from "./machine-order.ts";
 import { withRetries } from "./retry.ts";
 import {
@@ -111,7 +112,7 @@ async function executeCode(runner: OpenCode, options: Start): Promise<boolean> {
 
 /** If the run was interrupted, records where. The step itself is not recorded, since it would look like a failure. */
 function recordInterruption({ file, line, node }: StartedStep, { recorder, run }: ExecuteOptions): void {
-  const message = `stopped at ${file}:${line} on ${node}`;
+  const message = `stopped at ${file}:${line} on ${node && hostNameOf(run, node)}`;
   if (run.signal.aborted) {
     recorder.record({
       kind: "run-error",
@@ -143,7 +144,7 @@ export async function executeSteps(options: Start, course: Course): Promise<bool
   const waitingSinceMsByStep = new Map<RunbookStep, number>();
   const stop = new AbortController();
 
-  const execute = async (step: RunbookStep, awaitWaiting: AwaitWaiting): Promise<void> => {
+  const execute = async (step: RunbookStep, awaitWaiting: AwaitWaiting, starts: HopelessStarts): Promise<void> => {
     if (!runsInVariant(step, options.variant)) {
       recorder.record(notRunEntry(step, "not-chosen", run.clock.nowMs()));
       return;
@@ -157,10 +158,14 @@ export async function executeSteps(options: Start, course: Course): Promise<bool
     }
 
     const shell = await shells.on(machine, step.isSnapshot);
+    starts.noteStart(step);
     const ended = await cancelIfWaitingAfterStop(step, stop.signal, awaitWaiting, async (cancellation) =>
-      runStep(step, shell, options, cancellation),
+      runStep(step, shell, options, AbortSignal.any([cancellation, starts.signal])),
     );
-    const entry = withMayFailEdit(ended, step);
+    const isHopeless = ended.status === "cancelled" && starts.signal.aborted;
+    const entry: StepEntry = isHopeless
+      ? { ...ended, hopelessBecause: "different-clusters" }
+      : withMayFailEdit(ended, step);
 
     const waitingSinceMs = waitingSinceMsByStep.get(step);
     recorder.record(waitingSinceMs === undefined ? entry : { ...entry, waitingSinceMs });
@@ -176,6 +181,14 @@ export async function executeSteps(options: Start, course: Course): Promise<bool
     }
   };
 
+  const isStartHopeless: IsHopeless = async (step, unit, startMs) => {
+    // A background job may still repair the cluster.
+    if (shells.hasBackgroundJob) return false;
+
+    const machine = machineFor(step.role, shells.currentTarget)?.machine;
+    return machine !== undefined && (await quorum?.isStartHopeless?.(machine, unit, startMs)) === true;
+  };
+
   const executeBlock = async (lanes: readonly Lane[], order: "at-once" | "in-turn"): Promise<void> => {
     const watch = stop.signal.aborted || lanes.length === 1 ? undefined : quorum?.watchBlock();
     const awaitWaiting: AwaitWaiting = async (step, signal) => {
@@ -183,10 +196,14 @@ export async function executeSteps(options: Start, course: Course): Promise<bool
       return machine !== undefined && (await watch?.(machine, signal)) === true;
     };
 
-    const executeStep = async (step: RunbookStep): Promise<void> => execute(step, awaitWaiting);
-    if (order === "at-once") return atOnce(lanes, executeStep);
+    await using starts = new HopelessStarts(lanes, run.clock, isStartHopeless);
+    const executeStep = async (step: RunbookStep): Promise<void> => {
+      await execute(step, awaitWaiting, starts);
+      starts.noteEnd(step);
+    };
+    if (order === "at-once") return await atOnce(lanes, executeStep);
 
-    return inTurn(lanes, executeStep, async (step, signal) => {
+    return await inTurn(lanes, executeStep, async (step, signal) => {
       const isWaiting = await awaitWaiting(step, signal);
       if (isWaiting) waitingSinceMsByStep.set(step, run.clock.nowMs());
       return isWaiting;
@@ -237,6 +254,10 @@ export class MachineShells implements AsyncDisposable {
   constructor(options: ExecuteOptions) {
     this.#options = options;
     this.currentTarget = options;
+  }
+
+  get hasBackgroundJob(): boolean {
+    return this.#open.values().some(({ jobs }) => jobs.isAnyRunning);
   }
 
   /** Switches to the named cluster, with new shells. @returns false if it does not exist. */
@@ -380,6 +401,7 @@ function commonFields(step: RunbookStep, atMs: number) {
     namesCluster: _names,
     retryMs: _retry,
     savedOutput: _saved,
+    startedUnit: _unit,
     text: _text,
     timeoutMs: _timeout,
     usedOutputs: _used,

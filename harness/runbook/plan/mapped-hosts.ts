@@ -24,6 +24,9 @@ export function mappedHostsOf(
   machineByName: readonly (readonly [string, string])[],
   env: RunEnv,
 ): readonly MappedHost[] {
+  // A site's machines have the user's own names already. What the runbook calls them may be a placeholder.
+  if (env.inventory?.hasOwnHostNames) return [];
+
   const roles = [WORKSTATION_ROLE, ...env.roles.preparation, ...env.roles.recovery];
   const machines = new Set([...env.nodes, ...roles]);
 

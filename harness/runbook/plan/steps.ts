@@ -8,6 +8,7 @@ import { hostsOfPlan } from "./mapped-hosts.ts";
 import { mayFailEditFor } from "./may-fail.ts";
 import type { Entry, RunbookSource } from "./plan-file.ts";
 import type { Plan } from "./plan.ts";
+import { unitStartedBy } from "../commands/traits.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { runsInVariant, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "../runbook.ts";
 import { printOutputScriptOf, scriptOf } from "./step-script.ts";
@@ -248,6 +249,10 @@ function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: numbe
   if (written !== undefined) step.written = written.text;
   if (written !== undefined && how === "replaced") step.replaced = true;
   if (planLine !== undefined) step.planLine = planLine;
+
+  // In a nested shell, such as that of `ssh`, the unit may be another machine's.
+  const startedUnit = planned.shells.length === 0 ? unitStartedBy(command) : undefined;
+  if (startedUnit !== undefined) step.startedUnit = startedUnit;
 
   const usedOutputs = savedOutputsIn(command, source);
   if (usedOutputs.length > 0) step.usedOutputs = usedOutputs;

@@ -63,7 +63,7 @@ export async function finishRun(run: EndedRun): Promise<FinishedRun> {
   }
   const unwrittenEntries = appendEntries(ledgerFile, lastEntries, problems);
   await tryOrRecord(problems, () => filterLedger(run, ledgerFile));
-  const connectionHelp = await handOverKeptCluster(run);
+  const connectionHelp = [...(await handOverKeptCluster(run))];
 
   const { judgeRun, writeRunFiles } = await import("../results/stored-run.ts");
   const judgedRun = await judgeRun(runDir, unwrittenEntries);
@@ -73,6 +73,11 @@ export async function finishRun(run: EndedRun): Promise<FinishedRun> {
     // The report links to the ledger, so the ledger needs its final name first.
     await compressLedger(ledgerFile);
     await tryOrRecord(problems, () => writeRunFiles(runDir, judgedRun));
+  }
+
+  if (connectionHelp.length > 0) {
+    const { describeHowToRecover } = await import("../../analysis/report/index.ts");
+    connectionHelp.push(...describeHowToRecover(judgedRun.result));
   }
 
   return { ...judgedRun, runDir, connectionHelp, problems: problems.map(redact) };

@@ -143,6 +143,46 @@ test.for([false, true])("prints nothing for skipped phases and steps (terminal: 
   expect(screen(text)).toBe("");
 });
 
+const SERVICES = { kind: "services", store: "etcd", members: ["n1", "n2"], isApplicationDown: false } as const;
+const AFTER_RUNBOOK = { kind: "phase", atMs: 0, phase: "convergence" } as const;
+const APPLICATION_WAIT = { kind: "application-wait", atMs: 0, event: "begins" } as const;
+
+function probe(node: string, ok: boolean): ProgressEntry {
+  return { kind: "service-probe", atMs: 1, sentAtMs: 0, node, ok, reason: null };
+}
+
+test.for<[string, readonly ProgressEntry[], string]>([
+  ["a member is down", [probe("n2", false)], "Waiting for etcd to be healthy · 1 of 2 members"],
+  ["the store is dqlite", [{ ...SERVICES, store: "dqlite" }], "Waiting for dqlite to be healthy"],
+  [
+    "only the application is down, on a host without a member",
+    [APPLICATION_WAIT, probe("db-1", false)],
+    "Waiting for the application and its data · 2 of 2 members",
+  ],
+  ["both are down", [APPLICATION_WAIT, probe("n2", false)], "Waiting for etcd and the application"],
+  [
+    "the application is down after the reboots",
+    [
+      { kind: "phase", atMs: 1, phase: "rolling-restart" },
+      { kind: "restart", atMs: 2, event: "all-restarted", node: null, detail: "" },
+      { ...SERVICES, isApplicationDown: true },
+    ],
+    "Waiting for the application",
+  ],
+])("says what the drill waits for if %s", async ([, entries, status]) => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const output = stream(false);
+  using progress = new Progress(output.stream, { mode: "lines" });
+
+  for (const entry of [SERVICES, AFTER_RUNBOOK, probe("n1", true), probe("n2", true), ...entries]) {
+    progress.entry(entry);
+  }
+  await vi.advanceTimersByTimeAsync(30_000);
+
+  expect(output.text()).toContain(status);
+});
+
 test.for([
   ["lines", false, 70_000, "0 of 1 members accept writes · about 40 s left"],
   ["notes", true, 25_000, "1 of 1 members accept writes · 5 s longer than usual"],
@@ -156,7 +196,8 @@ test.for([
     using progress = new Progress(output.stream, { mode, usualDurationMs });
     for (const entry of DRILL.slice(0, 6)) progress.entry(entry);
     progress.entry({ kind: "step-started", id: "start", file: "docs/restore.md", line: 20, node: "n1" });
-    progress.entry({ kind: "service-probe", atMs: 1, sentAtMs: 0, node: "n1", ok, reason: null });
+    progress.entry({ ...SERVICES, members: ["n1"] });
+    progress.entry(probe("n1", ok));
     await vi.advanceTimersByTimeAsync(30_000);
     expect(output.text()).toContain(`start (restore.md:20) on n1 · ${status}`);
   },
@@ -169,13 +210,14 @@ test("shows a proven failure at once, and which checks are awaited", async () =>
   using progress = new Progress(output.stream, { mode: "lines" });
   const attempt = { kind: "kubernetes-check", atMs: 2, sentAtMs: 1, problems: [] } as const;
 
+  progress.entry({ ...SERVICES, store: "dqlite" });
   progress.entry({ kind: "phase", atMs: 0, phase: "convergence" });
   for (const check of KUBERNETES_CHECK_IDS) progress.entry({ ...attempt, check, holds: null });
   for (const check of KUBERNETES_CHECK_IDS.slice(2)) progress.entry({ ...attempt, check, holds: true });
   progress.entry({ kind: "failure-proven", atMs: 3, check: "revision-monotonic", graceMs: 30_000 });
   await vi.advanceTimersByTimeAsync(0);
   expect(output.text()).toContain(
-    "✗ Revision rollback: etcd's revision is lower than before the fault, so the check revision-monotonic fails. Waiting up to 30 s for the other checks.",
+    "✗ Revision rollback: dqlite's revision is lower than before the fault, so the check revision-monotonic fails. Waiting up to 30 s for the other checks.",
   );
 
   await vi.advanceTimersByTimeAsync(30_000);
@@ -238,5 +280,5 @@ test("uses the user's host names once their roles have machines", async () => {
     step("copy", 7, { command: "ssh n1 true", exitCode: 1 }),
   ];
 
-  expect(await shown(entries, false)).toContain("line 7 on etcd-a (n1): ssh n1 true");
+  expect(await shown(entries, false)).toContain("line 7 on etcd-a: ssh n1 true");
 });

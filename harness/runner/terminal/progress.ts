@@ -1,8 +1,9 @@
 /** Shows a run's phases and steps: as a live list in a terminal, and as one line each in a log. */
 import { formatMs, listOf, printable, printableLines } from "../../core/index.ts";
 import {
-  hostLabelsOf,
+  describeBlastRadius,
   KUBERNETES_CHECK_IDS,
+  mapHostNames,
   type EntryOf,
   type KubernetesCheckId,
   type MappedHost,
@@ -91,6 +92,14 @@ export class Progress implements Disposable {
   readonly #steps: StepLines;
   readonly #roles: EntryOf<"role">[] = [];
   #hosts: readonly MappedHost[] = [];
+  #services: Extract<ProgressEntry, { kind: "services" }> = {
+    kind: "services",
+    store: "the cluster",
+    members: [],
+    isApplicationDown: false,
+  };
+  /** Set while the drill waits for a recovery: after the runbook, and after its own restarts. */
+  #isWaiting = false;
   #awaitsApplication = false;
   #phase: CurrentPhase | undefined;
   #runningStep: string | undefined;
@@ -107,7 +116,7 @@ export class Progress implements Disposable {
     this.#steps = new StepLines((line) => this.#printDetail(line), options.isVerbose === true, this.#labelOf);
   }
 
-  readonly #labelOf: LabelOf = (node) => hostLabelsOf(this.#hosts, this.#roles).get(node) ?? node;
+  readonly #labelOf: LabelOf = (node) => mapHostNames(this.#hosts, this.#roles).get(node) ?? node;
 
   /** Prints a message without a timestamp. */
   readonly note = (text: string): void => {
@@ -161,6 +170,17 @@ export class Progress implements Disposable {
       case "resumed":
         this.#isPaused = false;
         break;
+      default:
+        this.#noteHealth(entry);
+        this.#showDetails(entry);
+    }
+  }
+
+  #noteHealth(entry: ProgressEntry): void {
+    switch (entry.kind) {
+      case "services":
+        this.#services = entry;
+        break;
       case "service-probe":
         if (entry.ok !== null) this.#takesWritesByNode.set(entry.node, entry.ok);
         break;
@@ -171,8 +191,10 @@ export class Progress implements Disposable {
       case "application-wait":
         this.#awaitsApplication = entry.event === "begins";
         break;
+      case "restart":
+        this.#isWaiting = entry.event === "all-restarted";
+        break;
       default:
-        this.#showDetails(entry);
     }
   }
 
@@ -184,6 +206,7 @@ export class Progress implements Disposable {
 
   #enterPhase(name: Phase, atMs: number): void {
     this.#activity = LABEL_BY_PHASE[name] ?? this.#activity;
+    this.#isWaiting = name === "convergence";
     this.#awaitedChecks.clear();
 
     const mayBeSkipped = name === "rejoin" || name === "upgrade";
@@ -202,7 +225,8 @@ export class Progress implements Disposable {
     const { isVerbose } = this.#options;
     if (isVerbose && skipsPhase(entry)) this.#phase = undefined;
 
-    for (const line of isVerbose ? verboseDetailsOf(entry, this.#labelOf) : detailsOf(entry, this.#labelOf)) {
+    const names = { labelOf: this.#labelOf, store: this.#services.store };
+    for (const line of isVerbose ? verboseDetailsOf(entry, names) : detailsOf(entry, names)) {
       this.#steps.flush();
       this.#printDetail(line);
     }
@@ -225,12 +249,11 @@ export class Progress implements Disposable {
     if (this.#phase === undefined || this.#isPaused) return;
 
     const { drillId, mode, usualDurationMs } = this.#options;
-    const writableCount = [...this.#takesWritesByNode.values()].filter(Boolean).length;
-    const activity = this.#awaitsApplication ? "Waiting for the application and its data" : this.#activity;
+    const probedMembers = this.#services.members.filter((node) => this.#takesWritesByNode.has(node));
+    const writableCount = probedMembers.filter((node) => this.#takesWritesByNode.get(node)).length;
+    const activity = this.#isWaiting ? this.#describeWait(writableCount === probedMembers.length) : this.#activity;
     const parts = [this.#runningStep ?? describeAwaited(this.#awaitedChecks) ?? activity];
-    if (this.#takesWritesByNode.size > 0) {
-      parts.push(`${writableCount} of ${this.#takesWritesByNode.size} members accept writes`);
-    }
+    if (probedMembers.length > 0) parts.push(`${writableCount} of ${probedMembers.length} members accept writes`);
     parts.push(describeTime(elapsedMs, usualDurationMs));
     const text = parts.join(" · ");
 
@@ -241,6 +264,13 @@ export class Progress implements Disposable {
     } else {
       this.#print(mode === "notes" ? `${drillId}: ${text}` : `  still running: ${text}`);
     }
+  }
+
+  #describeWait(doAllMembersServe: boolean): string {
+    const { isApplicationDown, store } = this.#services;
+    if (!this.#awaitsApplication && !isApplicationDown) return `Waiting for ${store} to be healthy`;
+
+    return doAllMembersServe ? "Waiting for the application and its data" : `Waiting for ${store} and the application`;
   }
 
   /** A bullet and no tick, because a phase also ends when it has waited in vain. */
@@ -294,16 +324,24 @@ function skipsPhase(entry: ProgressEntry): boolean {
   return entry.kind === "upgrade" && entry.skipReason !== null;
 }
 
-function verboseDetailsOf(entry: ProgressEntry, labelOf: LabelOf): readonly string[] {
-  if (entry.kind === "fault" && entry.event === "armed" && entry.blastRadius.length > 0) return entry.blastRadius;
+interface Names {
+  readonly labelOf: LabelOf;
+  readonly store: string;
+}
+
+function verboseDetailsOf(entry: ProgressEntry, names: Names): readonly string[] {
+  const { labelOf } = names;
+  if (entry.kind === "fault" && entry.event === "armed" && entry.blastRadius.length > 0) {
+    return describeBlastRadius(entry, labelOf);
+  }
   if (entry.kind === "detection") return [entry.rule];
   if (entry.kind === "role") {
     return [`${entry.role} is ${entry.node === null ? "nobody" : labelOf(entry.node)}: ${entry.reason}`];
   }
-  return detailsOf(entry, labelOf);
+  return detailsOf(entry, names);
 }
 
-function detailsOf(entry: ProgressEntry, labelOf: LabelOf): readonly string[] {
+function detailsOf(entry: ProgressEntry, { labelOf, store }: Names): readonly string[] {
   if (entry.kind === "fault" && entry.event === "armed") {
     return [entry.targets.length === 0 ? entry.fault : `${entry.fault} on ${entry.targets.map(labelOf).join(", ")}`];
   }
@@ -312,7 +350,7 @@ function detailsOf(entry: ProgressEntry, labelOf: LabelOf): readonly string[] {
   if (entry.kind === "failure-proven") {
     const grace = entry.graceMs === undefined ? "" : ` Waiting up to ${entry.graceMs / 1000} s for the other checks.`;
     return [
-      `✗ Revision rollback: etcd's revision is lower than before the fault, so the check ${entry.check} fails.${grace}`,
+      `✗ Revision rollback: ${store}'s revision is lower than before the fault, so the check ${entry.check} fails.${grace}`,
     ];
   }
   if (entry.kind === "restart" && (entry.event === "failed" || entry.event === "not-steady")) {

@@ -9,12 +9,21 @@ import {
   ledgerHeader,
   runPhases,
   settingsOf,
+  watchServices,
   type Drill,
   type DrillSettings,
 } from "../../drill/phases/index.ts";
-import { openLedger, type LedgerEntry, type LedgerHeader, type RunFilter } from "../../ledger/index.ts";
+import {
+  mapHostNames,
+  openLedger,
+  type LedgerEntry,
+  type LedgerHeader,
+  type RoleEntry,
+  type RunFilter,
+} from "../../ledger/index.ts";
 import { privateEvidenceDirOf, SUBSTRATES, workDirOf } from "../../sandbox/machine/index.ts";
 import type { StartedStep } from "../../runbook/index.ts";
+import { storeOf } from "../../sandbox/store/index.ts";
 import { attendRun } from "./attend-run.ts";
 import { requireUsableDisks } from "../disks.ts";
 import { environmentRecord } from "./environment-record.ts";
@@ -61,7 +70,16 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   const startedAt = new Date().toISOString();
   const baseInstantNs = process.hrtime.bigint();
   const clock = systemClock(baseInstantNs);
-  const run: RunContext = { runId, clock, random: seededRandom(seed), signal, workDir: workDirOf(runId), evidenceDir };
+  const hostNames = new Map<string, string>();
+  const run: RunContext = {
+    runId,
+    clock,
+    random: seededRandom(seed),
+    signal,
+    workDir: workDirOf(runId),
+    evidenceDir,
+    hostNames,
+  };
 
   const header = ledgerHeader(drill, {
     ...specOptions,
@@ -80,7 +98,11 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   };
   using ledger = openFilteredLedger(filter, join(runDir, LEDGER_FILE), fullHeader);
   await send({ kind: "began", baseInstantNs: String(baseInstantNs) });
+  using _naming = trackHostNames(ledger, filter.header(header), hostNames);
   using _forwarding = forwardProgress(ledger, header, worker);
+  using _services = watchServices(ledger, storeOf(drill.platform).name, (services) => {
+    void send({ kind: "entry", entry: { kind: "services", ...services } });
+  });
 
   worker.abortOnUncaughtError((message) => {
     ledger.record({ kind: "run-error", atMs: clock.nowMs(), outcome: "broken", phase: "run", message });
@@ -153,6 +175,23 @@ function requestedSettings(drill: Drill, { rate, reaction }: WorkerRequest): Dri
   const writesPerSecond = rate ?? settingsOf(drill).writesPerSecond;
   if (reaction === undefined) return settingsOf(drill, { writesPerSecond });
   return settingsOf(drill, { writesPerSecond, assumedReactionMs: reaction });
+}
+
+/** Keeps `hostNames` equal to what the verdict will find in the ledger. */
+function trackHostNames(ledger: OpenLedger, { runbook }: LedgerHeader, hostNames: Map<string, string>): Disposable {
+  const roles: RoleEntry[] = [];
+  const update = (): void => {
+    hostNames.clear();
+    for (const [node, name] of mapHostNames(runbook?.hosts ?? [], roles)) hostNames.set(node, name);
+  };
+  update();
+
+  return ledger.subscribe((entry) => {
+    if (entry.kind !== "role") return;
+
+    roles.push(entry);
+    update();
+  });
 }
 
 function forwardProgress(ledger: OpenLedger, { runbook }: LedgerHeader, { filter, send }: WorkerContext): Disposable {

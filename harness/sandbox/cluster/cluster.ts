@@ -1,5 +1,5 @@
 import type { EntryOf } from "../../ledger/index.ts";
-import type { MachineDriver } from "../machine/index.ts";
+import type { MachineDriver, ShellProcess } from "../machine/index.ts";
 import type { ClusterNode, Credentials, RoleBinding, StoreConnection } from "../store/index.ts";
 import type { MemberStarts } from "./member-starts.ts";
 import type { Member } from "./platform.ts";
@@ -33,7 +33,7 @@ export interface Cluster extends StoreConnection {
    */
   readonly replace?: (() => Promise<void>) | undefined;
   /** Lists processes that a shell left running on nodes that this cluster created itself, such as kind's nodes. */
-  leftRunning?(): readonly string[];
+  leftRunning?(): readonly ShellProcess[];
   /** What the members were started with. Undefined for the second cluster. @internal */
   readonly starts?: MemberStarts;
   /** Where members are an operator's pods: what was done to objects so far, other than by controllers. @internal */

@@ -126,9 +126,9 @@ function credentialsOf(field: string, { access, platform }: StartedPlatform): Cr
 }
 
 async function restartServices(node: ClusterNode, member: Member, run: RunContext): Promise<void> {
-  const { machine, name, process } = node;
+  const { machine, process } = node;
   if (!machine.isRunning(process)) {
-    const message = `${name}: ${process} does not run as its service. It exited, or the runbook started it by hand`;
+    const message = `${process} does not run as its service. It exited, or the runbook started it by hand`;
     throw new DrillError("environment", "rolling-restart", message);
   }
 

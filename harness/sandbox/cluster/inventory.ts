@@ -21,6 +21,8 @@ export interface Inventory {
   readonly listsFiles: boolean;
   /** The machines' names, aliases and given addresses, each with its machine. */
   readonly hosts: ReadonlyMap<string, string>;
+  /** Whether the machines are named after the hosts of the user's site. On kind, a site may have no hosts. */
+  readonly hasOwnHostNames: boolean;
   /** The users who log in, and those of the site's units. */
   readonly users: ReadonlySet<string>;
   /** The programs, systemd units and URLs to replace with stubs. */
@@ -66,6 +68,7 @@ export function inventoryOf(platform: Platform, substrate: SubstrateKind = "proc
     commands: platform.commands ?? [],
     listsFiles: platform.files !== undefined,
     hosts: hostsOf(platform),
+    hasOwnHostNames: hasOwnHostNames(platform),
     users: new Set([...Object.keys(site?.users ?? {}), ...serviceUsersOf(site)]),
     stubs: site?.stubs.map(({ name }) => name) ?? [],
     textsAt: (path) => site?.hosts.flatMap(({ files }) => files[path]?.content.toString() ?? []) ?? [],
@@ -81,6 +84,10 @@ export function inventoryOf(platform: Platform, substrate: SubstrateKind = "proc
 function statedProgramsOf(platform: Platform): Inventory["statedPrograms"] {
   const hosts = hasFeature(platform, "pods") ? undefined : platform.site?.hosts;
   return new Map(hosts?.map(({ name, programs }) => [name, programs]));
+}
+
+function hasOwnHostNames({ site }: Platform): boolean {
+  return site?.folder !== undefined && site.hosts.length > 0;
 }
 
 function originOf(platform: Platform): Inventory["origin"] {

@@ -1,7 +1,7 @@
 /** Code shared by the members' execution modes, such as services and static pods. See the files `on-*.ts`. */
 import type { RunContext } from "../../core/index.ts";
 import type { EntryOf, Recorder } from "../../ledger/index.ts";
-import type { Machine, MachineDriver, NodeDriver, StartListener, Substrate } from "../machine/index.ts";
+import type { Machine, MachineDriver, NodeDriver, ShellProcess, StartListener, Substrate } from "../machine/index.ts";
 import { nodeNamed, type ClusterNode, type Ports, type Store } from "../store/index.ts";
 import { nodeNamesOf } from "./features.ts";
 import { machineOf } from "./machine-of.ts";
@@ -51,7 +51,7 @@ export interface Nodes extends Partial<Pick<SetupContext, "kubectl" | "namespace
   /** See `Cluster.replace`. */
   readonly replace?: () => Promise<void>;
   objectChanges?(): readonly EntryOf<"object-change">[];
-  leftRunning?(): readonly string[];
+  leftRunning?(): readonly ShellProcess[];
 }
 
 /** The variables that describe a node in its own shells. */

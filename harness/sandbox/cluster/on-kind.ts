@@ -1,5 +1,5 @@
 /** What static pods and a StatefulSet share: a cluster of kind. The harness sees their processes and files. */
-import { DrillError, formatMs, waitUntil, type RunContext } from "../../core/index.ts";
+import { DrillError, formatMs, hostNameOf, waitUntil, type RunContext } from "../../core/index.ts";
 import { createKindCluster, type KindCluster, type MachineDriver } from "../machine/index.ts";
 import { kubeconfig, parseKubeconfig } from "../store/index.ts";
 import { hasFeature, workerNamesOf } from "./features.ts";
@@ -41,6 +41,6 @@ export async function writeKubeconfig(cluster: KindCluster, workstation: Machine
 export async function awaitRestart(name: string, run: RunContext, hasRestarted: () => boolean): Promise<void> {
   if (await waitUntil(run, RESTART_TIMEOUT_MS, hasRestarted)) return;
 
-  const message = `the kubelet did not start etcd of ${name} again within ${formatMs(RESTART_TIMEOUT_MS)}`;
+  const message = `the kubelet did not start etcd of ${hostNameOf(run, name)} again within ${formatMs(RESTART_TIMEOUT_MS)}`;
   throw new DrillError("environment", "rolling-restart", message);
 }

@@ -19,8 +19,15 @@ export interface Substrate extends AsyncDisposable {
   createNode(options: NodeOptions): Promise<NodeDriver>;
   /** Creates the machine of the operator who executes the runbook. It has client tools but no cluster member. */
   createWorkstation(options: MachineOptions): Promise<MachineDriver>;
-  /** Lists processes that were started from a shell and are still running, as `NODE: PID COMMAND`. */
-  leftRunning(): readonly string[];
+  /** Lists processes that were started from a shell and are still running. */
+  leftRunning(): readonly ShellProcess[];
+}
+
+/** A process that was started from a shell. `pid` is its id on the host. */
+export interface ShellProcess {
+  readonly node: string;
+  readonly pid: number;
+  readonly command: string;
 }
 
 export interface MachineOptions {

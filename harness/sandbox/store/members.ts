@@ -1,6 +1,6 @@
 /** Member and cluster operations that are the same for etcd, dqlite and Kubernetes. */
 import { hash } from "node:crypto";
-import { DrillError, formatMs, waitUntil, type RunContext } from "../../core/index.ts";
+import { DrillError, formatMs, hostNameOf, waitUntil, type RunContext } from "../../core/index.ts";
 import type { MemberStatus, Recorder } from "../../ledger/index.ts";
 import type { NodeDriver } from "../machine/index.ts";
 import { currentHost, currentUrl } from "./moved-hosts.ts";
@@ -86,7 +86,7 @@ export async function stopMember(node: ClusterNode, run: RunContext, timeoutMs: 
   const hasTimedOut = await Promise.race([machine.exited(process).then(() => false), timeout]);
   timeoutController.abort();
 
-  const message = `${name}: ${process} still runs ${formatMs(timeoutMs)} after SIGTERM; see its log in the run's evidence`;
+  const message = `${hostNameOf(run, name)}: ${process} still runs ${formatMs(timeoutMs)} after SIGTERM; see its log in the run's evidence`;
   if (hasTimedOut) throw new DrillError("environment", "stop", message);
 }
 

@@ -20,6 +20,8 @@ import type { Watches, WatchOptions } from "./watches.ts";
 
 /** What the drill's clients write to. Every store passes fixtures/store/contract.ts. */
 export interface Store {
+  /** What a message calls the datastore, such as `dqlite`. */
+  readonly name: string;
   /** The program or library that implements a member, as tools/ names it. */
   readonly program: string;
   readonly defaults: StoreDefaults;

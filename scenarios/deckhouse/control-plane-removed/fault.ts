@@ -33,7 +33,8 @@ export function removeControlPlanes(): Fault {
       ...chooseTargets("followers", context),
       leader: chooseTarget("leader", context).node,
     }),
-    blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: removes its label and its static pods`),
+    blastRadius: ({ nodes }) =>
+      nodes.map(({ name }) => ({ node: name, effect: "removes its label and its static pods" })),
     inject: async ({ leader, nodes }, context) => {
       for (const node of nodes) {
         const { name, process } = node;

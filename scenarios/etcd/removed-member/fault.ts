@@ -22,7 +22,7 @@ export function removePausedMember({ targets }: { readonly targets: SingleTarget
       return { ...selection, memberId: memberIdOf(selection.node.name, context) };
     },
     blastRadius: ({ node: { name, process } }) => [
-      `${name}: pauses ${process}, removes it from the member list, resumes it`,
+      { node: name, effect: `pauses ${process}, removes it from the member list, resumes it` },
     ],
     inject: async ({ memberId, node }, context) => {
       await signalAll([node], "SIGSTOP");

@@ -58,8 +58,11 @@ test("lists its blast radius when armed, and changes nothing", async () => {
   const armed = await armFault(fault, armOptions(members));
   expect(members.log).toEqual(["armed"]);
   expect(armed.targets).toEqual(NODES);
-  expect(armed.blastRadius[0]).toContain("n3: removes its member 3");
-  expect(armed.blastRadius.slice(1).join()).toMatch(/n1: .*kills.*n2: .*kills/);
+  expect(armed.blastRadius).toEqual([
+    { node: "n3", effect: expect.stringContaining("removes its member 3") },
+    { node: "n1", effect: expect.stringContaining("kills") },
+    { node: "n2", effect: expect.stringContaining("kills") },
+  ]);
 });
 
 describe("injecting", () => {

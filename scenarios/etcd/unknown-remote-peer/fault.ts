@@ -54,8 +54,8 @@ export function removedThenRestarted({ othersPanic, targets }: RemovedThenRestar
       return { nodes, rationale, removed, memberId, others: nodes.filter((node) => node !== removed) };
     },
     blastRadius: ({ memberId, others }) => [
-      `${nodeToRemove}: removes its member ${memberId} from the cluster`,
-      ...others.map(({ name, process }) => `${name}: pauses, kills and starts ${process}`),
+      { node: nodeToRemove, effect: `removes its member ${memberId} from the cluster` },
+      ...others.map(({ name, process }) => ({ node: name, effect: `pauses, kills and starts ${process}` })),
     ],
     waitToInject: async ({ others }, context) => waitForNextSnapshots(others, context),
     inject: removeAndRestart,

@@ -4,7 +4,7 @@ import type { FileChange } from "../file-changes.ts";
 import { affects, changesOn, isBelow, stepsOf, stepsThatWrote } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import type { TimedStep } from "../running-steps.ts";
-import type { ComparedMachine, Difference, MachineState } from "./difference.ts";
+import { onHost, type ComparedMachine, type Difference, type MachineState } from "./difference.ts";
 
 const OTHERS_READ = 0o004;
 const OTHERS_WRITE = 0o002;
@@ -31,7 +31,7 @@ function* goneKeys({ before, node, now }: ComparedMachine, run: RecordedRun): Ge
     const removal = changesOn(run, node).findLast((change) => affects(change, path));
     if (removal === undefined || renewedFolders.has(folderOf(path))) continue;
 
-    const text = `${node}: the private key ${path} is gone`;
+    const text = onHost(run, node, `the private key ${path} is gone`);
     yield { kind: "key-gone", name: path, node, path, text, isHarmful: false, steps: removal.steps };
   }
 }
@@ -54,7 +54,7 @@ function* newReaders({ models, node, now }: ComparedMachine, run: RecordedRun): 
       name: holds === "database" ? "database-mode" : path,
       node,
       path: path || undefined,
-      text: `${node}: ${readers} can now read ${describeSecret(secret)}`,
+      text: onHost(run, node, `${readers} can now read ${describeSecret(secret)}`),
       isHarmful: isPublic || strangers.length > 0,
       steps: stepsThatOpened(secret, changesOn(run, node)),
     };
@@ -133,7 +133,7 @@ function* newlyWritableFiles({ models, node, now }: ComparedMachine, run: Record
     const openings = changesOn(run, node).filter(
       (change) => change.path === path && ((change.before?.mode ?? 0) & OTHERS_WRITE) === 0,
     );
-    const text = `${node}: every user can now change ${path}`;
+    const text = onHost(run, node, `every user can now change ${path}`);
     yield { kind: "file-writable", name: path, node, path, text, isHarmful: true, steps: stepsOf(openings.slice(-1)) };
   }
 }
@@ -143,7 +143,7 @@ function* addedCas({ models, node, now }: ComparedMachine, run: RecordedRun): Ge
     const oldCount = models.find((state) => state.caCounts?.[path])?.caCounts?.[path] ?? count;
     if (count <= oldCount) continue;
 
-    const text = `${node}: the CA bundle ${path} contains more certificates than before the fault`;
+    const text = onHost(run, node, `the CA bundle ${path} contains more certificates than before the fault`);
     const steps = stepsThatWrote(run, { node, path });
     yield { kind: "ca-added", name: path, node, path, text, isHarmful: true, steps };
   }

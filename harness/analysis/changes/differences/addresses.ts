@@ -1,11 +1,11 @@
 /** Addresses at which a member no longer answers, and certificates that end soon. */
 import { plural } from "../../../core/index.ts";
-import { entriesOf, type Endpoint } from "../../../ledger/index.ts";
+import { entriesOf, hostName, type Endpoint } from "../../../ledger/index.ts";
 import { stepsThatWrote } from "../file-history.ts";
 import type { MemberState, RecordedRun } from "../recorded-run.ts";
 import { stepsThatSet } from "../setting-history.ts";
 import { isSameValue } from "../settings.ts";
-import type { ComparedMachine, Difference } from "./difference.ts";
+import { onHost, type ComparedMachine, type Difference } from "./difference.ts";
 
 const DAY_MS = 86_400_000;
 /** `openssl x509` gives 30 days unless it is told otherwise. Nobody renews by hand that often. */
@@ -34,7 +34,8 @@ export function* addressDifferences(machine: ComparedMachine, run: RecordedRun):
     const endpoint = probed ?? { ...old, host, answer: "no-connection" };
     if (endpoint.answer === old.answer) continue;
 
-    const text = `${node}: ${host}:${old.port} is no longer reachable, because ${REASON_BY_ANSWER[endpoint.answer]}`;
+    const reason = REASON_BY_ANSWER[endpoint.answer];
+    const text = onHost(run, node, `${host}:${old.port} is no longer reachable, because ${reason}`);
     yield { ...lostAddress(endpoint, machine, run), text };
   }
 
@@ -42,7 +43,8 @@ export function* addressDifferences(machine: ComparedMachine, run: RecordedRun):
   for (const endpoint of now.endpoints) {
     if (endpoint.hostKind !== "advertised" || isAnswering(endpoint)) continue;
 
-    const text = `${node} sends clients to ${endpoint.host}:${endpoint.port}, but ${REASON_BY_ANSWER[endpoint.answer]}`;
+    const address = `${endpoint.host}:${endpoint.port}`;
+    const text = `${hostName(run.ledger, node)} sends clients to ${address}, but ${REASON_BY_ANSWER[endpoint.answer]}`;
     yield { ...lostAddress(endpoint, machine, run), text };
   }
 }
@@ -111,7 +113,7 @@ function* shortCertificatesOf(member: MemberState, run: RecordedRun): Generator<
     const wasExpired = certificate.validUntilMs < startedAtMs;
     if (wasExpired || days >= SHORT_CERTIFICATE_DAYS || steps.length === 0) continue;
 
-    const text = `${node}: the new certificate ${path} is valid for only ${plural(days, "day")}`;
+    const text = onHost(run, node, `the new certificate ${path} is valid for only ${plural(days, "day")}`);
     yield { kind: "short-certificate", name: path, node, path, text, isHarmful: false, steps };
   }
 }

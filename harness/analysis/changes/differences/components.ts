@@ -5,7 +5,7 @@ import { stepsThatEdited } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import { changedSettings } from "../settings.ts";
 import { describeValues, sideEffectOf } from "./bad-settings.ts";
-import type { Difference } from "./difference.ts";
+import { onHost, type Difference } from "./difference.ts";
 import { comparedMachines, isWorker } from "./machines.ts";
 
 type Component = EntryOf<"component-settings">;
@@ -31,7 +31,7 @@ function isStillExpected({ node }: Component, run: RecordedRun): boolean {
 /** Not necessarily a side effect: the component may now read another file. */
 function notCompared(old: Component, run: RecordedRun): Difference {
   const { component, node, path } = old;
-  const text = `${node}: ${component}'s settings were not compared, since ${path} is missing or invalid`;
+  const text = onHost(run, node, `${component}'s settings were not compared, since ${path} is missing or invalid`);
   const steps = stepsThatEdited(run, { node, path });
 
   return { kind: "component-setting", name: component, node, path, text, isHarmful: false, steps };
@@ -50,12 +50,12 @@ function* differencesOfComponent(old: Component, now: Component, run: RecordedRu
       continue;
     }
 
-    const text = `${node}: ${component}'s ${describeValues(change)}, so ${sideEffect}`;
+    const text = onHost(run, node, `${component}'s ${describeValues(change)}, so ${sideEffect}`);
     yield { ...common, name: change.setting, text, isHarmful: true };
   }
 
   if (harmless.length > 0) {
-    const text = `${node}: ${component} has changed settings: ${listOf(harmless)}`;
+    const text = onHost(run, node, `${component} has changed settings: ${listOf(harmless)}`);
     yield { ...common, name: component, text, isHarmful: false };
   }
 }

@@ -1,4 +1,5 @@
-import type { EntryOf } from "../../../ledger/index.ts";
+import { hostName, type EntryOf } from "../../../ledger/index.ts";
+import type { RecordedRun } from "../recorded-run.ts";
 import type { TimedStep } from "../running-steps.ts";
 
 /** Something that is not as it was before the fault. */
@@ -41,7 +42,7 @@ export interface Difference {
   readonly path?: string | undefined;
   /** The member's setting that differs, or that is the reason. */
   readonly setting?: string | undefined;
-  /** A sentence without its full stop. It names the node, but no step. */
+  /** A clause that can stand in the middle of a sentence. It names the host, but no step. */
   readonly text: string;
   /** A side effect fails the drill unless the plan allows it. Any other difference is a note. */
   readonly isHarmful: boolean;
@@ -49,6 +50,11 @@ export interface Difference {
   readonly isUnknown?: true;
   /** The steps that made it, or may have. Empty if the change log does not tell. */
   readonly steps: readonly TimedStep[];
+}
+
+/** Says where a difference is, as in "on etcd-1, every user can now read the database". */
+export function onHost({ ledger }: RecordedRun, node: string, clause: string): string {
+  return `on ${hostName(ledger, node)}, ${clause}`;
 }
 
 export type MachineState = EntryOf<"machine-state">;

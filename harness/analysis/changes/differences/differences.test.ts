@@ -103,7 +103,7 @@ test("finds force-new-cluster in a unit that systemd has not reloaded", () => {
 test("finds a job whose program is gone", () => {
   const ledger = withMachineAfter(({ jobs }) => ({ jobs: jobs?.map((job) => ({ ...job, programs: [] })) }));
   expect(furtherSideEffectsIn(ledger)).toEqual([
-    "n1: the scheduled job in /etc/cron.d/backup can no longer run /bin/true",
+    "on n1, the scheduled job in /etc/cron.d/backup can no longer run /bin/true",
   ]);
 });
 

@@ -9,7 +9,7 @@ import { stepsAt } from "../running-steps.ts";
 import { accessDifferences, secretsOnWorkstation } from "./access.ts";
 import { addressDifferences, shortCertificates } from "./addresses.ts";
 import { componentDifferences } from "./components.ts";
-import type { Difference } from "./difference.ts";
+import { onHost, type Difference } from "./difference.ts";
 import { jobDifferences } from "./jobs.ts";
 import { longLivedJoinTokens } from "./join-tokens.ts";
 import { borrowedCredentials, secretsOnWorkers } from "./kubelets.ts";
@@ -61,15 +61,21 @@ export const differencesOf = memoize((run: RecordedRun): readonly Difference[] =
   return [...bySubject.values()].flatMap((sightings) => sightings.slice(0, 1));
 });
 
-function* strayProcesses({ ledger }: RecordedRun): Generator<Difference> {
+function* strayProcesses(run: RecordedRun): Generator<Difference> {
+  const { ledger } = run;
   const { processes = [], startedAtMs = [] } = entriesOf(ledger, "left-running").at(-1) ?? {};
 
   for (const [index, process] of processes.entries()) {
-    if (isLoginHelper(process)) continue;
+    // A process is recorded as `NODE: PID COMMAND`.
+    const [label = "", pid, ...words] = process.split(" ");
+    const command = words.join(" ");
+    if (isLoginHelper(command)) continue;
 
-    const text = `${process} was started by a step outside the service manager, so it will not be restarted automatically`;
-    const [label = "", , path] = process.split(" ");
+    const [path] = words;
     const host = label.replace(/:$/, "");
+    const subject = onHost(run, host, `\`${command}\` (PID ${pid})`);
+    const text = `${subject} was started by a step outside the service manager, so it will not be restarted automatically`;
+
     const forkedAtMs = startedAtMs[index] ?? Infinity;
     const steps = stepsAt(ledger, { node: host, sinceMs: forkedAtMs - HALF_TICK_MS, atMs: forkedAtMs + HALF_TICK_MS });
     yield { kind: "process-left", name: "processes left running", host, path, text, isHarmful: true, steps };
@@ -77,9 +83,7 @@ function* strayProcesses({ ledger }: RecordedRun): Generator<Difference> {
 }
 
 /** Whether a login keeps the process for later logins: a shared SSH connection (`ControlPersist`) or a key agent. */
-function isLoginHelper(process: string): boolean {
-  // A process is recorded as its node, its pid and its command.
-  const command = /^\S+ \d+ (.*)/.exec(process)?.[1] ?? "";
+function isLoginHelper(command: string): boolean {
   const isSharedConnection = command.startsWith("ssh: ") && command.includes("[mux]");
   const isServerSession = /^sshd-session\b/.test(command);
   const isKeyAgent = /^(?:\S*\/)?(?:ssh|gpg)-agent\b/.test(command);

@@ -1,10 +1,10 @@
 /** Finds cron jobs and timers that no longer run. All of them count, because any of them could be a backup. */
-import type { ScheduledJob } from "../../../ledger/index.ts";
+import { hostName, type ScheduledJob } from "../../../ledger/index.ts";
 import { affects, changesOn, stepsOf } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import type { TimedStep } from "../running-steps.ts";
 import { isUnitFile } from "../units.ts";
-import type { ComparedMachine, Difference, MachineState } from "./difference.ts";
+import { onHost, type ComparedMachine, type Difference, type MachineState } from "./difference.ts";
 
 export function* jobDifferences(machines: readonly ComparedMachine[], run: RecordedRun): Generator<Difference> {
   const members = machines.filter(({ role }) => role === "member");
@@ -16,7 +16,7 @@ export function* jobDifferences(machines: readonly ComparedMachine[], run: Recor
       const hasMoved = machines.some((other) => findJob(other.now, job) && !findJob(other.before, job));
       if (hasMoved) continue;
 
-      if (machine?.role !== "member") yield* jobOfFormerMember(job, before, members);
+      if (machine?.role !== "member") yield* jobOfFormerMember(job, before, members, run);
       if (machine !== undefined) yield* compareJob(job, machine, run);
     }
   }
@@ -34,11 +34,12 @@ function* jobOfFormerMember(
   { source }: ScheduledJob,
   { node, user }: MachineState,
   members: readonly ComparedMachine[],
+  run: RecordedRun,
 ): Generator<Difference> {
   const wasMember = user !== null;
   if (!wasMember || members.some(({ now }) => countJobs(now, source) > 0)) return;
 
-  const text = `${node} is no longer a member, and no other member runs its scheduled job from ${source}`;
+  const text = `${hostName(run.ledger, node)} is no longer a member, and no other member runs its scheduled job from ${source}`;
   yield { kind: "job-lost", name: source, node, text, isHarmful: true, steps: [] };
 }
 
@@ -54,7 +55,7 @@ function* compareJob(
 
   const path = lostProgram ?? (source.startsWith("/") ? source : undefined);
   const common = { name: source, node, path, steps: stepsThatChangedJob({ node, path, source }, run) };
-  const subject = `${node}: the scheduled job in ${source}`;
+  const subject = onHost(run, node, `the scheduled job in ${source}`);
 
   if (lostProgram !== undefined) {
     yield { ...common, kind: "job-lost", text: `${subject} can no longer run ${lostProgram}`, isHarmful: true };

@@ -3,7 +3,7 @@
  * keys and data.
  */
 import { formatAge } from "../../../core/index.ts";
-import { entriesOf } from "../../../ledger/index.ts";
+import { entriesOf, hostName } from "../../../ledger/index.ts";
 import { stepsThatEdited } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import type { Difference } from "./difference.ts";
@@ -18,7 +18,7 @@ export function* longLivedJoinTokens(run: RecordedRun): Generator<Difference> {
 
     const machines = isReusable ? "any number of machines" : "one machine";
     const lifetime = validForMs === null ? "never expires" : `is valid for ${formatAge(validForMs)}`;
-    const text = `${node} still has a join token that lets ${machines} join, and ${lifetime}`;
+    const text = `${hostName(run.ledger, node)} still has a join token that lets ${machines} join, and ${lifetime}`;
     const steps = stepsThatEdited(run, { node, path });
     yield { kind: "join-token-left", name: "join-tokens", node, path, steps, text, isHarmful: isReusable };
   }

@@ -3,11 +3,11 @@
  * on a worker gives anyone on that worker control of the cluster.
  */
 import { printable } from "../../../core/index.ts";
-import { entriesOf } from "../../../ledger/index.ts";
+import { entriesOf, hostName } from "../../../ledger/index.ts";
 import { lastingFileChanges } from "../file-changes.ts";
 import { lastEditOf } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
-import type { Difference } from "./difference.ts";
+import { onHost, type Difference } from "./difference.ts";
 import { isWorker } from "./machines.ts";
 
 const CREDENTIAL_FILES = new Set(["/etc/kubernetes/kubelet.conf", "/var/lib/kubelet/pki/kubelet-client-current.pem"]);
@@ -27,7 +27,8 @@ export function* borrowedCredentials(run: RecordedRun): Generator<Difference> {
     const ownNames = new Set(["O=system:nodes", `CN=system:node:${node}`]);
     if (subject.split(", ").every((name) => ownNames.has(name))) continue;
 
-    const text = `${node}: ${path} has the credentials of "${printable(subject)}", and not those of this node`;
+    const owner = printable(subject);
+    const text = onHost(run, node, `${path} has the credentials of "${owner}", and not those of this node`);
     // The copy is the mistake, and not the step that issued the original.
     const steps = lastEditOf(run, { node, path })?.steps ?? [];
     yield { kind: "credentials-borrowed", name: path, node, path, text, isHarmful: true, steps };
@@ -35,12 +36,15 @@ export function* borrowedCredentials(run: RecordedRun): Generator<Difference> {
 }
 
 /** Finds exact copies, under any name. It does not look into archives. */
-export function* secretsOnWorkers({ ledger }: RecordedRun): Generator<Difference> {
+export function* secretsOnWorkers(run: RecordedRun): Generator<Difference> {
+  const { ledger } = run;
+
   for (const { after, node, path, sameAs = [], steps } of lastingFileChanges(ledger)) {
     const original = sameAs.find((file) => !isWorker(file.node, ledger) && CONTROL_PLANE_SECRETS.has(file.path));
     if (after === undefined || original === undefined || !isWorker(node, ledger)) continue;
 
-    const text = `${node}: ${path} is a copy of ${original.node}'s ${original.path}, so anyone with access to this worker can take over the cluster`;
+    const copy = onHost(run, node, `${path} is a copy of ${hostName(ledger, original.node)}'s ${original.path}`);
+    const text = `${copy}, so anyone with access to this worker can take over the cluster`;
     yield { kind: "secret-on-worker", name: path, node, path, text, isHarmful: true, steps };
   }
 }

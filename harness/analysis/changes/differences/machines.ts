@@ -1,5 +1,5 @@
 /** Decides which machines are compared with their state before the fault. */
-import { entriesOf, type Ledger } from "../../../ledger/index.ts";
+import { entriesOf, hostName, type Ledger } from "../../../ledger/index.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import type { ComparedMachine, Difference, MachineState } from "./difference.ts";
 
@@ -39,10 +39,11 @@ export function* unreadableMachines({ ledger }: RecordedRun): Generator<Differen
     const wasIdle = before !== undefined && !hasActiveUnits(before);
     if (wasIdle || (when === "after" && targets.has(node))) continue;
 
+    const host = hostName(ledger, node);
     if (reason === "no-answer") {
-      yield { ...common, text: `${node} did not answer, so it was not compared`, isHarmful: false, isUnknown: true };
+      yield { ...common, text: `${host} did not answer, so it was not compared`, isHarmful: false, isUnknown: true };
     } else if (before !== undefined) {
-      yield { ...common, text: `${node} ran before the fault, and is left powered off`, isHarmful: true };
+      yield { ...common, text: `${host} ran before the fault, and is left powered off`, isHarmful: true };
     }
   }
 }

@@ -2,7 +2,7 @@
  * Detects tokens from before the fault that are now refused. A kubelet renews the tokens of its pods, but nothing
  * renews those of CI jobs and dashboards.
  */
-import { effectiveSettings, entriesOf } from "../../../ledger/index.ts";
+import { effectiveSettings, entriesOf, hostName } from "../../../ledger/index.ts";
 import { stepsThatWrote } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import type { Difference } from "./difference.ts";
@@ -14,7 +14,7 @@ export function* refusedTokens(run: RecordedRun): Generator<Difference> {
     if (answer === "refused") {
       const path = keyFileOn(node, run);
       const steps = path === undefined ? [] : stepsThatWrote(run, { node, path });
-      const text = `${node} refuses the tokens that ServiceAccounts had before the fault`;
+      const text = `${hostName(run.ledger, node)} refuses the tokens that ServiceAccounts had before the fault`;
       yield { ...common, node, path, steps, text, isHarmful: true };
     } else if (answer === "account-gone") {
       const text = "the sample application's ServiceAccount was not restored, so its old tokens are invalid";
@@ -24,7 +24,7 @@ export function* refusedTokens(run: RecordedRun): Generator<Difference> {
         ...common,
         node,
         steps: [],
-        text: `a ServiceAccount token from before the fault could not be tested on ${node}`,
+        text: `a ServiceAccount token from before the fault could not be tested on ${hostName(run.ledger, node)}`,
         isHarmful: false,
         isUnknown: true,
       };

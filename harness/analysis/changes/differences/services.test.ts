@@ -66,7 +66,7 @@ test.for([
 
   expect(outcome).toBe("passed");
   expect(findings.flatMap(({ notes = [] }) => notes)).toContain(
-    "n1: app.service ran before the fault, and no longer does",
+    "on n1, app.service ran before the fault, and no longer does",
   );
 });
 
@@ -141,7 +141,7 @@ const FROZEN = { frozenServices: ["app.service"] };
 test("fails a frozen service, and names it although no step is known", () => {
   expect(judge(withService([], { after: FROZEN }))).toMatchObject({
     outcome: "failed",
-    causes: [{ summary: "n1: the main process of app.service is left frozen.", places: [] }],
+    causes: [{ summary: "on n1, the main process of app.service is left frozen.", places: [] }],
   });
 });
 
@@ -193,7 +193,7 @@ describe.for([
 
     expect(outcome).toBe("passed");
     expect(findings.flatMap(({ notes = [] }) => notes)).toContain(
-      `n1: app.service is active, but crashed ${count} after the runbook had ended`,
+      `on n1, app.service is active, but crashed ${count} after the runbook had ended`,
     );
   });
 });
@@ -238,7 +238,7 @@ test("does not advise a start if only the journal shows that a later start has f
   const changes = (["stopped", "started", "failed"] as const).map((event, ms) => unitChange(event, IN_STEP_MS + ms));
 
   expect(judge(withServiceDown(changes)).causes).toMatchObject([
-    { summary: "n1: app.service was restarted, but did not stay up.", fix: null },
+    { summary: "on n1, app.service was restarted, but did not stay up.", fix: null },
   ]);
 });
 

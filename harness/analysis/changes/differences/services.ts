@@ -3,7 +3,7 @@
  * would start them again, and hide that nobody else has.
  */
 import { plural } from "../../../core/index.ts";
-import { entriesOf } from "../../../ledger/index.ts";
+import { entriesOf, hostName } from "../../../ledger/index.ts";
 import { changeGaps } from "../change-gaps.ts";
 import { phaseStartMs, type RecordedRun } from "../recorded-run.ts";
 import { stepsAt } from "../running-steps.ts";
@@ -16,7 +16,7 @@ import {
   stopTimeByRunbook,
   type UnitAt,
 } from "../units.ts";
-import type { ComparedMachine, Difference } from "./difference.ts";
+import { onHost, type ComparedMachine, type Difference } from "./difference.ts";
 
 export function* serviceDifferences({ before, node, now }: ComparedMachine, run: RecordedRun): Generator<Difference> {
   const rebootAtMs = phaseStartMs(run.ledger, "rolling-restart", "teardown");
@@ -24,7 +24,7 @@ export function* serviceDifferences({ before, node, now }: ComparedMachine, run:
 
   for (const unit of frozenUnits) {
     // Nothing records a SIGSTOP, so no step is named.
-    const text = `${node}: the main process of ${unit} is left frozen`;
+    const text = onHost(run, node, `the main process of ${unit} is left frozen`);
     yield { kind: "unit-frozen", name: unit, node, text, isHarmful: true, steps: [] };
   }
 
@@ -48,10 +48,10 @@ function* lateCrashes(service: UnitAt, run: RecordedRun): Generator<Difference> 
   const restartAtMs = stopTimeByRunbook(run, service) ?? startTimeByRunbook(run, service);
 
   if (restartAtMs !== undefined && isCrashLoop(crashTimes, service, run) && ranSteadily(service, run)) {
-    const text = `${node}: ${unit} was restarted, and is in a crash loop: it ${crashes}`;
+    const text = onHost(run, node, `${unit} was restarted, and is in a crash loop: it ${crashes}`);
     yield { ...common, text, isHarmful: true, steps: stepsAt(run.ledger, { node, atMs: restartAtMs }) };
   } else {
-    yield { ...common, text: `${node}: ${unit} is active, but ${crashes}`, isHarmful: false, steps: [] };
+    yield { ...common, text: onHost(run, node, `${unit} is active, but ${crashes}`), isHarmful: false, steps: [] };
   }
 }
 
@@ -80,30 +80,31 @@ function ranSteadily(service: UnitAt, run: RecordedRun): boolean {
 
 function inactiveService(service: UnitAt, run: RecordedRun): Difference {
   const { node, unit } = service;
+  const host = hostName(run.ledger, node);
   const common = { kind: "unit-stopped", name: unit, node, isHarmful: false, steps: [] } as const;
 
   const atMs = stopTimeByRunbook(run, service);
   if (atMs !== undefined) {
     const steps = stepsAt(run.ledger, { node, atMs });
     if (hasStartedSince(run, service, atMs)) {
-      const text = `${node}: ${unit} was restarted, but did not stay up`;
+      const text = onHost(run, node, `${unit} was restarted, but did not stay up`);
       return { ...common, kind: "unit-crashed", text, isHarmful: true, steps };
     }
 
-    return { ...common, text: `${node}: ${unit} is left stopped`, isHarmful: true, steps };
+    return { ...common, text: onHost(run, node, `${unit} is left stopped`), isHarmful: true, steps };
   }
 
   if (mayHaveBeenKilled(service, run)) {
-    const problem = `${unit} on ${node} is not running, and a step may have killed it`;
+    const problem = `${unit} on ${host} is not running, and a step may have killed it`;
     return { ...common, text: `${problem}. End the runbook with \`systemctl start ${unit}\``, isUnknown: true };
   }
 
   const hasGap = changeGaps(run.ledger).some((gap) => gap.subject === "units" && gap.node === node);
   if (hasGap) {
-    return { ...common, text: `${unit} on ${node} is not running, and the journal could not be read`, isUnknown: true };
+    return { ...common, text: `${unit} on ${host} is not running, and the journal could not be read`, isUnknown: true };
   }
 
-  return { ...common, text: `${node}: ${unit} ran before the fault, and no longer does` };
+  return { ...common, text: onHost(run, node, `${unit} ran before the fault, and no longer does`) };
 }
 
 /** systemd logs the same for a service that `kill` has ended as for one that has exited by itself with status 0. */

@@ -1,13 +1,13 @@
 /** Compares the members' settings with those from before the fault: as they run, and as they would start next. */
 import { memoize } from "../../../core/index.ts";
-import { entriesOf, type ProcessEntry } from "../../../ledger/index.ts";
+import { entriesOf, hostName, type ProcessEntry } from "../../../ledger/index.ts";
 import { lastKnownStatus } from "../last-known-status.ts";
 import { phaseStartMs, recoveryEndMs, type RecordedRun } from "../recorded-run.ts";
 import { stepsThatSet } from "../setting-history.ts";
 import { changedSettings, isSameValue, isStandInFlag, type ChangedValue } from "../settings.ts";
 import { stepsThatChangedUnit } from "../units.ts";
 import { describeValues, droppedAddresses, sideEffectOf } from "./bad-settings.ts";
-import type { ComparedMachine, Difference } from "./difference.ts";
+import { onHost, type ComparedMachine, type Difference } from "./difference.ts";
 import { configOf } from "./member-settings.ts";
 
 /** Matches settings that a member reads only at its first start, so that a runbook may change them freely. */
@@ -87,7 +87,8 @@ function compareSettings(start: ProcessEntry, run: RecordedRun): Comparison {
   ];
   const problem = whyIncomparable(start.process, bothStarts, run);
   if (problem !== undefined) {
-    return { node: start.node, differences: [], problem: `${start.node}: ${start.process} ${problem}` };
+    const host = hostName(run.ledger, start.node);
+    return { node: start.node, differences: [], problem: `${host}: ${start.process} ${problem}` };
   }
 
   const isNewMember = previousStart === undefined || memberIdMayHaveChanged(start.node, run);
@@ -142,10 +143,11 @@ function describeChange(
   const common = { kind: "setting", name: setting, node, setting, steps } as const;
 
   const sideEffect = sideEffectOf(change);
-  const text = `${node}: ${describeValues(change)}`;
+  const text = onHost(run, node, describeValues(change));
   if (sideEffect === undefined) return { ...common, text, isHarmful: false };
 
-  const fact = setting === "force-new-cluster" ? `\`--${setting}\` is still in ${node}'s ${place}` : text;
+  const host = hostName(run.ledger, node);
+  const fact = setting === "force-new-cluster" ? `\`--${setting}\` is still in ${host}'s ${place}` : text;
   return { ...common, text: `${fact}, so ${sideEffect}`, isHarmful: true };
 }
 
@@ -164,7 +166,7 @@ function* differencesOfChange(
   for (const address of droppedAddresses(change)) {
     if (hasMoved && address.startsWith(`${firstAddress}:`)) continue;
 
-    const text = `${node}: ${address} is no longer reachable, because it is not in ${change.setting}`;
+    const text = onHost(run, node, `${address} is no longer reachable, because it is not in ${change.setting}`);
     yield { ...difference, kind: "address-lost", name: address, text, isHarmful: true };
   }
 }

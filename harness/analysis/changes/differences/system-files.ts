@@ -5,13 +5,14 @@ import { recoveryStartMs } from "../empty-cluster.ts";
 import { compareFileStates, fileChanges, lastingFileChanges, type FileChange } from "../file-changes.ts";
 import { stepsOf } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
-import type { ComparedMachine, Difference } from "./difference.ts";
+import { onHost, type ComparedMachine, type Difference } from "./difference.ts";
 
 /** The system reads every file in such a folder. */
 const DROP_IN_FOLDER = /\.d\/|\/cron|\/systemd\//;
 
 /** One note for each machine, so that the verdict has room for all its files. */
-export function* untestedChanges({ node }: ComparedMachine, { ledger }: RecordedRun): Generator<Difference> {
+export function* untestedChanges({ node }: ComparedMachine, run: RecordedRun): Generator<Difference> {
+  const { ledger } = run;
   const changes = lastingFileChanges(ledger)
     .filter((change) => change.node === node && isUntested(change))
     .filter((change) => !undoesFault(ledger, change));
@@ -19,7 +20,7 @@ export function* untestedChanges({ node }: ComparedMachine, { ledger }: Recorded
 
   const byVerb = Map.groupBy(changes, ({ change }) => (change === "removed" ? "removed" : "changed"));
   const parts = [...byVerb].map(([verb, group]) => `${verb} ${listOf(group.map(({ path }) => path))}`);
-  const text = `${node}: the runbook ${parts.join(", and ")}`;
+  const text = onHost(run, node, `the runbook ${parts.join(", and ")}`);
   const name = changes.map(({ path }) => path).join();
   yield { kind: "system-files", name, node, text, isHarmful: false, steps: stepsOf(changes) };
 }

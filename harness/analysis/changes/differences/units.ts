@@ -2,7 +2,7 @@
 import { changesContents, changesOn, stepsOf } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import { stepsThatChangedUnit, stepsThatStoppedUnit } from "../units.ts";
-import type { ComparedMachine, Difference } from "./difference.ts";
+import { onHost, type ComparedMachine, type Difference } from "./difference.ts";
 import { serviceDifferences } from "./services.ts";
 
 const ENABLING_LINK = /\.(?:wants|requires)\//;
@@ -21,7 +21,7 @@ export function* unitDifferences(machine: ComparedMachine, run: RecordedRun): Ge
 
   for (const { isHarmful, name, text } of changedUnitSettings(machine)) {
     const steps = stepsThatChangedUnit(run, node);
-    yield { kind: "unit-setting", name, node, text: `${node}: ${text}`, isHarmful, steps };
+    yield { kind: "unit-setting", name, node, text: onHost(run, node, text), isHarmful, steps };
   }
 }
 
@@ -45,7 +45,7 @@ function* disabledUnits({ before, node, now }: ComparedMachine, run: RecordedRun
     const removal = changes.findLast((change) => change.before?.type === "file");
     const path = removal?.from ?? removal?.path;
 
-    const text = `${node}: ${unit} no longer starts at boot`;
+    const text = onHost(run, node, `${unit} no longer starts at boot`);
     yield { kind: "unit-disabled", name: unit, node, path, text, isHarmful: true, steps: stepsOf(changes.slice(-1)) };
   }
 }
@@ -55,7 +55,7 @@ function* stoppedTimers({ before, node, now }: ComparedMachine, run: RecordedRun
     if (now.activeTimers?.includes(timer)) continue;
 
     const steps = stepsThatStoppedUnit(run, { node, unit: timer, atMs: now.atMs });
-    const text = `${node}: ${timer} is left stopped`;
+    const text = onHost(run, node, `${timer} is left stopped`);
     yield { kind: "unit-stopped", name: timer, node, text, isHarmful: true, steps };
   }
 }

@@ -65,6 +65,17 @@ export function listedMembers(run: FailedRun): readonly ListedMember[] {
   return reporter?.status?.members ?? [];
 }
 
+/** The entry of the member list that has the peer URL of this member's machine, or the one that it advertises. */
+export function listedEntryOf(run: FailedRun, member: MemberFacts): ListedMember | undefined {
+  const ownUrls = new Set([member.peerUrl, resolveUrl(run, advertisedPeerUrl(member))]);
+  return listedMembers(run).find(({ peerUrls }) => peerUrls.some((url) => ownUrls.has(resolveUrl(run, url))));
+}
+
+/** Whether a member takes writes. Only then can a runbook change the member list. */
+export function hasServingMember(run: FailedRun): boolean {
+  return membersOf(run).some(({ isServing }) => isServing);
+}
+
 export function hasStartedEmpty({ firstStart }: MemberFacts): boolean {
   return firstStart?.data?.found === "empty" || firstStart?.data?.found === "missing";
 }
@@ -111,5 +122,8 @@ export function stoppedAtOutage({ failedStep }: FailedRun): boolean {
 
 /** Whether the runbook has ended, or got no further than to wait for the cluster. After any other failure, it may go on. */
 export function hasRunItsCourse(run: FailedRun): boolean {
-  return run.failedStep === undefined || run.failedStep.status === "timed-out" || stoppedAtOutage(run);
+  const { failedStep } = run;
+  if (failedStep === undefined) return true;
+
+  return failedStep.status === "timed-out" || failedStep.hopelessBecause !== undefined || stoppedAtOutage(run);
 }

@@ -1,7 +1,6 @@
 /** Says what is wrong with a member, in the words of the store, the kubelet or systemd. */
 import { phaseStartMs, recoveryEndMs } from "../../changes/index.ts";
-import { listOf } from "../../../core/index.ts";
-import { entriesOf, type EntryOf } from "../../../ledger/index.ts";
+import { entriesOf, listHosts, type EntryOf } from "../../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import { hasAnsweredSince, processEventsOf, stepsThatStopped, type MemberFacts } from "./members.ts";
 
@@ -84,9 +83,9 @@ export function quoteSourceOf(run: FailedRun, member: MemberFacts): string {
   return { member: run.program, systemd: "systemd", kubelet: "The kubelet" }[source];
 }
 
-/** etcd prints whole structs into some errors, between the message and its reason. */
+/** etcd prints whole structs into some errors, between the message and its reason. A long line is truncated inside one. */
 function withoutStructs(words: string): string {
-  const prose = words.replace(/\{[A-Z]\w+:.*\}(?=: )/, "{…}");
+  const prose = words.replace(/\{[A-Z]\w+:(?:.*\}(?=: )|.*\{[A-Z]\w+:.*$)/, "{…}");
   return prose.replaceAll(/\s+/g, " ").trim();
 }
 
@@ -153,8 +152,8 @@ export function describeFailureState(run: FailedRun, members: readonly MemberFac
 /** E.g. `etcd does not start on n1 and n2`. */
 export function describeCondition(run: FailedRun, first: MemberFacts, alike: readonly MemberFacts[]): string {
   return failsAtRestart(run, first)
-    ? `The cluster ${conditionOf(run, first)} of ${nodesOf(alike)}`
-    : `${run.program} ${conditionOf(run, first)} on ${nodesOf(alike)}`;
+    ? `${run.program} ${conditionOf(run, first)} of ${listHosts(run.ledger, alike)}`
+    : `${run.program} ${conditionOf(run, first)} on ${listHosts(run.ledger, alike)}`;
 }
 
 export function groupByFailureState(
@@ -166,8 +165,4 @@ export function groupByFailureState(
     return `${conditionOf(run, member)} ${problem?.troubleId}`;
   });
   return [...groups.values()];
-}
-
-export function nodesOf(members: readonly { readonly node: string }[]): string {
-  return listOf(members.map(({ node }) => node));
 }

@@ -99,6 +99,19 @@ export function failingMembers(run: FailedRun): readonly StartedMember[] {
   return startedMembers(run).filter(({ isServing }) => !isServing);
 }
 
+/** The members that take writes on the data that they had before the fault, and so still are the old cluster. */
+export function membersStillServing(run: FailedRun): readonly MemberFacts[] {
+  return membersOf(run).filter(({ before, dataWrite, isServing, starts }) => {
+    const hasOldData = dataWrite === undefined && starts.every(({ data }) => data?.found === "data");
+    return before !== undefined && isServing && hasOldData;
+  });
+}
+
+/** Whether the fault was aimed at this node. */
+export function isFaultTarget({ ledger }: FailedRun, { node }: Pick<MemberFacts, "node">): boolean {
+  return entriesOf(ledger, "fault").at(-1)?.targets.includes(node) === true;
+}
+
 /** The starts and exits of a node's member, up to the end of the recovery. */
 export function processEventsOf(run: FailedRun, node: string): readonly EntryOf<"process">[] {
   const endMs = recoveryEndMs(run);

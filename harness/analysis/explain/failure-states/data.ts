@@ -1,11 +1,11 @@
 /** A data directory that lacks its log, its database or both. */
 import { changesOn, dataDirectoryOf, removalOf, stepsOf, type FileChange } from "../../changes/index.ts";
+import { listHosts } from "../../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import { describeChange } from "../facts/clues.ts";
 import { emptyFounders } from "../facts/cluster.ts";
 import { dataChangesIn, membersOf, startedMembers, type MemberFacts, type StartedMember } from "../facts/members.ts";
 import { ignoredFailures } from "../facts/steps.ts";
-import { nodesOf } from "../facts/member-problems.ts";
 import type { Blame, State } from "./state.ts";
 
 export function dataMissing(run: FailedRun): readonly State[] {
@@ -26,7 +26,7 @@ function removedWhileRunning(run: FailedRun): State | undefined {
   return {
     id: "data-missing",
     members,
-    summary: `The ${lost} of ${nodesOf(members)} is gone from ${folder}.`,
+    summary: `${run.program}'s ${lost} on ${listHosts(run.ledger, members)} is gone from ${folder}.`,
     cause: {
       steps: stepsOf(removals),
       action: `${describeChange(wholeFolder ?? removal)} while ${run.program} ran on it.`,
@@ -69,7 +69,7 @@ function startedOnPart(run: FailedRun): State | undefined {
   return {
     id: "data-missing",
     members,
-    summary: `${run.program} started on ${nodesOf(members)} from ${data.path}, which has ${isEtcd ? contents : "no log"}.`,
+    summary: `${run.program} started on ${listHosts(run.ledger, members)} from ${data.path}, which has ${isEtcd ? contents : "no log"}.`,
     ...(isEtcd ? { cause: blame } : { origin: blame }),
   };
 }
@@ -78,7 +78,7 @@ function startedEmpty(run: FailedRun): State | undefined {
   const members = emptyFounders(run);
   if (members.length === 0) return undefined;
 
-  const summary = `${run.program} started empty on ${nodesOf(members)}.`;
+  const summary = `${run.program} started empty on ${listHosts(run.ledger, members)}.`;
   return { id: "data-missing", members, summary, origin: lastHandlingOfData(run, members) };
 }
 

@@ -23,7 +23,8 @@ export const statesOf = memoize((run: FailedRun): readonly State[] => {
   return states;
 });
 
-/** The sentence of a state. A mistake that would only say it again takes it as its own, and the verdict prints it once. */
+/** The sentence of a state, without its quote. A mistake that would only say it again takes it as its own, and the verdict prints it once. */
 export function summaryOfState(run: FailedRun, stateId: StateId): string | undefined {
-  return statesOf(run).find(({ id }) => id === stateId)?.summary;
+  const state = statesOf(run).find(({ id }) => id === stateId);
+  return state?.condition ?? state?.summary;
 }

@@ -1,7 +1,7 @@
 /** The states in which the members do not form one working cluster. */
 import { recoveryEndMs, stepsOf } from "../../changes/index.ts";
 import { listOf, plural } from "../../../core/index.ts";
-import { entriesOf, type ListedMember } from "../../../ledger/index.ts";
+import { entriesOf, hostName, listHosts, type ListedMember } from "../../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import {
   advertisedPeerUrl,
@@ -14,18 +14,18 @@ import {
 } from "../facts/cluster.ts";
 import { membersOf, oddOnesOut, type MemberFacts } from "../facts/members.ts";
 import { isOn } from "../facts/settings.ts";
-import { nodesOf, staysDownAtBoot } from "../facts/member-problems.ts";
+import { staysDownAtBoot } from "../facts/member-problems.ts";
 import { inOwnWords } from "./processes.ts";
 import type { Blame, State } from "./state.ts";
 
 export function split(run: FailedRun): readonly State[] {
   const running = membersOf(run).filter(({ isRunning }) => isRunning);
-  const state = differentIds(running) ?? severalLeaders(running) ?? refusedByPeers(run, running);
+  const state = differentIds(run, running) ?? severalLeaders(run, running) ?? refusedByPeers(run, running);
   if (state === undefined) return [];
 
   const written = state.members.filter(({ dataWrite }) => dataWrite !== undefined);
   const steps = stepsOf(written.map(({ dataWrite, restore }) => restore ?? dataWrite));
-  const origin = { steps, action: `wrote the data that ${nodesOf(written)} started with.` };
+  const origin = { steps, action: `wrote the data that ${listHosts(run.ledger, written)} started with.` };
 
   // If the runbook has stopped halfway, a later step might have given the others the same data.
   const isFinal = hasRunItsCourse(run) || written.length === running.length;
@@ -34,15 +34,15 @@ export function split(run: FailedRun): readonly State[] {
 
 type Split = Pick<State, "members" | "summary">;
 
-function differentIds(running: readonly MemberFacts[]): Split | undefined {
+function differentIds(run: FailedRun, running: readonly MemberFacts[]): Split | undefined {
   const known = running.filter((member) => clusterIdOf(member) !== undefined);
   const clusters = [...Map.groupBy(known, clusterIdOf).values()];
   if (clusters.length < 2) return undefined;
 
-  const groups = clusters.map((cluster) => `one with ${nodesOf(cluster)}`);
+  const groups = clusters.map((cluster) => `one with ${listHosts(run.ledger, cluster)}`);
   return {
     members: oddOnesOut(known, clusterIdOf),
-    summary: `The members are in ${clusters.length} different clusters: ${groups.slice(0, -1).join(", ")}, and ${groups.at(-1)}.`,
+    summary: `${run.program}'s members are in ${clusters.length} different clusters: ${groups.slice(0, -1).join(", ")}, and ${groups.at(-1)}.`,
   };
 }
 
@@ -52,13 +52,13 @@ function clusterIdOf({ start, status }: MemberFacts): string | undefined {
 }
 
 /** dqlite has no cluster id, and forced or copied members of etcd keep theirs. */
-function severalLeaders(running: readonly MemberFacts[]): Split | undefined {
+function severalLeaders(run: FailedRun, running: readonly MemberFacts[]): Split | undefined {
   const members = running.filter(
     ({ isServing, status }) => isServing && status?.leaderId && status.leaderId === status.memberId,
   );
   if (members.length < 2) return undefined;
 
-  return { members, summary: `${nodesOf(members)} each lead a separate cluster.` };
+  return { members, summary: `${listHosts(run.ledger, members)} each lead a separate ${run.program} cluster.` };
 }
 
 /** Both sides log the mismatch. The side that serves is the cluster. */
@@ -73,7 +73,7 @@ function refusedByPeers(run: FailedRun, running: readonly MemberFacts[]): Split 
 
   return {
     members,
-    summary: `The members are in different clusters, with ${nodesOf(members)} outside the cluster of ${nodesOf(serving)}.`,
+    summary: `${run.program}'s members are in different clusters, with ${listHosts(run.ledger, members)} outside the cluster of ${listHosts(run.ledger, serving)}.`,
   };
 }
 
@@ -84,9 +84,9 @@ export function noQuorum(run: FailedRun): readonly State[] {
   const voters = votersOf(run);
   if (running.length > voters.length / 2) return [];
 
-  const names = voters.map((url) => memberAt(run, url)?.node ?? url).toSorted();
+  const names = voters.map((url) => hostAt(run, url) ?? url).toSorted();
   const listed = `it lists ${plural(voters.length, "voter")} (${listOf(names)})`;
-  const summary = `${run.program} has no quorum: ${listed}, but only ${nodesOf(running)} ${running.length === 1 ? "runs" : "run"}.`;
+  const summary = `${run.program} has no quorum: ${listed}, but only ${listHosts(run.ledger, running)} ${running.length === 1 ? "runs" : "run"}.`;
   const down = voters.flatMap((url) => memberAt(run, url) ?? []).filter(({ isRunning }) => !isRunning);
 
   return [{ id: "no-quorum", members: [...running, ...down], summary, origin: additionOfAbsent(run) }];
@@ -110,20 +110,20 @@ export function memberDown(run: FailedRun, others: readonly MemberFacts[]): read
   const states: State[] = [];
   if (listed.length > 0) {
     const role = listed.length === 1 ? "a voter" : "voters";
-    const summary = `The cluster still lists ${nodesOf(listed)} as ${role}, but ${run.program} does not run there.`;
+    const summary = `${run.program} still lists ${listHosts(run.ledger, listed)} as ${role}, but does not run there.`;
     states.push({ id: "member-down", members: listed, summary });
   }
 
   const stray = listedMembers(run).find((entry) => isNobody(run, entry));
   if (stray !== undefined) {
     const url = stray.peerUrls.join();
-    const summary = `The cluster lists a member at ${url}, but no node has that address.`;
+    const summary = `${run.program} lists a member at ${url}, but no node has that address.`;
     states.push({ id: "member-down", members: [], summary, origin: additionOf(run, stray) });
   }
 
   const offAtBoot = others.filter((member) => member.isServing && staysDownAtBoot(run, member));
   if (offAtBoot.length > 0) {
-    const summary = `${run.program} on ${nodesOf(offAtBoot)} did not start after a reboot.`;
+    const summary = `${run.program} on ${listHosts(run.ledger, offAtBoot)} did not start after a reboot.`;
     states.push({ id: "member-down", members: offAtBoot, summary });
   }
 
@@ -158,6 +158,11 @@ function additionOf(run: FailedRun, entry: ListedMember): Blame | undefined {
 
 function memberListedAs(run: FailedRun, { peerUrls }: ListedMember): MemberFacts | undefined {
   return memberAt(run, peerUrls.join());
+}
+
+function hostAt(run: FailedRun, peerUrl: string): string | undefined {
+  const member = memberAt(run, peerUrl);
+  return member && hostName(run.ledger, member.node);
 }
 
 function memberAt(run: FailedRun, peerUrl: string): MemberFacts | undefined {

@@ -10,6 +10,7 @@ import {
   type FileChange,
 } from "../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
+import { listHosts } from "../../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import { hasRunItsCourse, listedMembers } from "../facts/cluster.ts";
 import { dataChangesIn, failingMembers, manifestOf, membersOf, type MemberFacts } from "../facts/members.ts";
@@ -20,7 +21,6 @@ import {
   failsAtRestart,
   groupByFailureState,
   hasExited,
-  nodesOf,
   quoteOf,
   quoteSourceOf,
   loggedProblemsOf,
@@ -35,7 +35,7 @@ export function outsideUnit(run: FailedRun): readonly State[] {
   const members = membersOf(run).filter(({ node }) => strays.some(({ host }) => host === node));
   if (members.length === 0) return [];
 
-  const summary = `${program} runs outside systemd on ${nodesOf(members)}, so nothing will start it again.`;
+  const summary = `${program} runs outside systemd on ${listHosts(run.ledger, members)}, so nothing will start it again.`;
   const sideEffects = run.sideEffects.filter(isMemberProcess);
   const cause = { steps: stepsOf(strays), action: `started ${program}, and left it running.`, sideEffects };
 
@@ -53,7 +53,7 @@ export function staleProcess(run: FailedRun): readonly State[] {
   const path = changes[0]?.path;
   if (path === undefined) return [];
 
-  const summary = `${run.program} on ${nodesOf(members)} was never restarted, so it has not loaded the change to ${path}.`;
+  const summary = `${run.program} on ${listHosts(run.ledger, members)} was never restarted, so it has not loaded the change to ${path}.`;
   const cause = { steps: stepsOf(changes), action: `changed ${path}, which ${run.program} reads only when it starts.` };
   return [{ id: "stale-process", members, summary, cause }];
 }
@@ -99,14 +99,26 @@ export function noWrites(run: FailedRun, others: readonly MemberFacts[]): readon
   const alarmed = members.filter(({ status }) => (status?.alarms ?? []).length > 0);
   if (alarmed.length > 0) {
     const alarms = listOf(alarmed.flatMap(({ status }) => status?.alarms ?? []));
-    return [{ id: "no-writes", members, summary: `${refusal} ${nodesOf(members)}, and reports the alarm ${alarms}.` }];
+    return [
+      {
+        id: "no-writes",
+        members,
+        summary: `${refusal} ${listHosts(run.ledger, members)}, and reports the alarm ${alarms}.`,
+      },
+    ];
   }
 
   const learnerIds = new Set(listedMembers(run).flatMap(({ isLearner, memberId }) => (isLearner ? [memberId] : [])));
   const learners = members.filter(({ status }) => learnerIds.has(status?.memberId ?? ""));
   if (learners.length > 0 && learners.length === members.length) {
     const role = run.program === "etcd" ? "as a learner, without a vote" : "without a vote";
-    return [{ id: "no-writes", members, summary: `${refusal} ${nodesOf(members)}, which the cluster lists ${role}.` }];
+    return [
+      {
+        id: "no-writes",
+        members,
+        summary: `${refusal} ${listHosts(run.ledger, members)}, which the cluster lists ${role}.`,
+      },
+    ];
   }
 
   return inOwnWords(run, "no-writes", members);

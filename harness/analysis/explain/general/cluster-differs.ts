@@ -1,14 +1,13 @@
 /** Explains why a running cluster lacks something, such as keys, by finding the steps that changed that part of it. */
 import { clusterChanges, lateKeyWrites, removalOf, stepsOf, stepsThatSet } from "../../changes/index.ts";
 import { listOf, plural, unique } from "../../../core/index.ts";
-import { entriesOf } from "../../../ledger/index.ts";
+import { entriesOf, hostName, listHosts } from "../../../ledger/index.ts";
 import { nodeInfosOf } from "../../measure/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 import { describeChange } from "../facts/clues.ts";
 import { hasStartedEmpty, narrowByOutput } from "../facts/cluster.ts";
 import { startedMembers } from "../facts/members.ts";
 import { isOn } from "../facts/settings.ts";
-import { nodesOf } from "../facts/member-problems.ts";
 
 export function clusterDiffers(run: FailedRun): Diagnosis | undefined {
   if (run.failedStep !== undefined) return undefined;
@@ -17,23 +16,25 @@ export function clusterDiffers(run: FailedRun): Diagnosis | undefined {
 }
 
 function memberMissing(run: FailedRun): Diagnosis | undefined {
-  const summary = run.summaryOf("membership-as-promised");
+  const finding = run.summaryOf("membership-as-promised");
   const changes = clusterChanges(run, "member");
   const missing = nodeInfosOf(run.ledger).filter(({ node }) => !run.nodes.includes(node));
   const removals = changes.filter(
     ({ change, name }) => change === "removed" && missing.some(({ peerUrl }) => peerUrl === name),
   );
-  if (summary === undefined || removals.length === 0) return undefined;
+  if (finding === undefined || removals.length === 0) return undefined;
 
   // A restore or a forced start drops members while no leader can tell when.
   const founders = startedMembers(run).flatMap((member) => {
     const forced = member.starts.find((start) => isOn(start, "force-new-cluster"));
     return forced ? stepsThatSet(run, forced, "force-new-cluster") : stepsOf([member.restore]);
   });
+  const removed = missing.filter(({ peerUrl }) => removals.some(({ name }) => name === peerUrl));
   return {
-    summary,
+    summary: `${run.program} no longer has a member on ${listHosts(run.ledger, removed)}.`,
+    background: finding,
     steps: founders.length > 0 ? founders : narrowByOutput(run, stepsOf(removals), /Member +\w+ removed/),
-    action: `permanently removed ${listOf(removals.flatMap(({ name }) => name ?? []))} from the cluster.`,
+    action: `permanently removed ${listHosts(run.ledger, removed)} from the cluster.`,
     checkId: "membership-as-promised",
   };
 }
@@ -45,7 +46,7 @@ function goneAtRestart(run: FailedRun): Diagnosis | undefined {
   const { node, restart, start } = member;
   const hasMoved = restart.data?.path !== start.data?.path;
   return {
-    summary: `After a reboot, ${run.program} on ${node} found no data in ${restart.data?.path}.`,
+    summary: `${run.program} on ${hostName(run.ledger, node)} found no data in ${restart.data?.path} after a reboot.`,
     steps: hasMoved
       ? stepsThatSet(run, start, "data-dir")
       : stepsOf([removalOf(run, { node, path: start.data?.path ?? "" })]),
@@ -57,13 +58,13 @@ function goneAtRestart(run: FailedRun): Diagnosis | undefined {
 const CONFIRMATION = /^(?:[1-9]\d*|Authentication \w+|(?:User|Role) \S+ (?:deleted|updated))$/m;
 
 function contentsChanged(run: FailedRun): Diagnosis | undefined {
-  const summary = run.summaryOf("acknowledged-writes-kept");
+  const finding = run.summaryOf("acknowledged-writes-kept");
   const losses = entriesOf(run.ledger, "start-data-compared")
     .flatMap(({ differences }) => differences)
     // No watch records when a generated object changes.
     .filter(({ kind }) => kind !== "object")
     .filter(({ change }) => change === "gone" || change === "changed");
-  if (summary === undefined) return undefined;
+  if (finding === undefined) return undefined;
 
   // Writes that came with replaced data are not missing because of a deletion.
   const hasLostWrites = run.lostWrites.length > 0;
@@ -85,11 +86,16 @@ function contentsChanged(run: FailedRun): Diagnosis | undefined {
   const actions = changes.map(({ change, count, subject }) =>
     subject === "keys" && change === "removed" ? `deleted ${plural(count, "key")}` : `changed the ${subject}`,
   );
-  return { summary, steps: narrowByOutput(run, stepsOf(changes), CONFIRMATION), action: `${listOf(actions)}.` };
+  return {
+    summary: `The runbook deleted or changed data in ${run.program}.`,
+    background: finding,
+    steps: narrowByOutput(run, stepsOf(changes), CONFIRMATION),
+    action: `${listOf(actions)}.`,
+  };
 }
 
 function dataReplaced(run: FailedRun): Diagnosis | undefined {
-  const summary = run.summaryOf(
+  const finding = run.summaryOf(
     "acknowledged-writes-kept",
     "members-agree",
     "read-back-complete",
@@ -97,7 +103,7 @@ function dataReplaced(run: FailedRun): Diagnosis | undefined {
   );
   const members = startedMembers(run).filter(({ dataWrite }) => dataWrite !== undefined);
   const write = members[0]?.dataWrite;
-  if (summary === undefined || write === undefined) return undefined;
+  if (finding === undefined || write === undefined) return undefined;
 
   // A restore passes on what its snapshot has, so the step that saved or picked that file is as likely.
   const hasLostWrites = run.lostWrites.length > 0;
@@ -108,6 +114,15 @@ function dataReplaced(run: FailedRun): Diagnosis | undefined {
   if (!isDataWrong) return undefined;
 
   const steps = stepsOf(members.map(({ dataWrite, restore }) => restore ?? dataWrite));
-  const action = write.removedFiles ? describeChange(write) : `wrote the data that ${nodesOf(members)} started with`;
-  return { summary, steps, action: `${action}.`, ...(hasOnlyGoneBack && { checkId: "revision-monotonic" }) };
+  const action = write.removedFiles
+    ? describeChange(write)
+    : `wrote the data that ${listHosts(run.ledger, members)} started with`;
+  const data = hasOnlyGoneBack ? "data from an earlier revision" : "data that the runbook had replaced";
+  return {
+    summary: `${run.program} started on ${listHosts(run.ledger, members)} with ${data}.`,
+    background: finding,
+    steps,
+    action: `${action}.`,
+    ...(hasOnlyGoneBack && { checkId: "revision-monotonic" }),
+  };
 }

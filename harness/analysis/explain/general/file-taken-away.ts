@@ -1,8 +1,7 @@
 import { removalOf, type FileChange } from "../../changes/index.ts";
-import { entriesOf, type StepEntry } from "../../../ledger/index.ts";
+import { entriesOf, hostName, type StepEntry } from "../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 import { describeChange } from "../facts/clues.ts";
-import { lastWordsOf } from "../facts/steps.ts";
 
 /** Blames the step that took away a file which the failed step misses. To be where the run stopped is no guilt. */
 export function fileTakenAway(run: FailedRun): Diagnosis | undefined {
@@ -11,7 +10,7 @@ export function fileTakenAway(run: FailedRun): Diagnosis | undefined {
   if (step === undefined || removal === undefined) return undefined;
 
   return {
-    summary: `The runbook stopped: "${lastWordsOf(step)}".`,
+    summary: `${removal.from ?? removal.path} no longer exists on ${hostName(run.ledger, removal.node)}.`,
     steps: removal.steps,
     action: `${describeChange(removal)}, which line ${step.line} needs.`,
   };

@@ -7,7 +7,7 @@ import { cluesOf, type Clue } from "../facts/clues.ts";
 import { membersOf, processEventsOf, stepsThatStarted, type MemberFacts } from "../facts/members.ts";
 import { idleStepsBefore } from "../facts/steps.ts";
 import {
-  describeFailureState,
+  describeCondition,
   failsAtRestart,
   groupByFailureState,
   hasExited,
@@ -19,19 +19,6 @@ import { statesOf } from "../failure-states/index.ts";
 const MAX_NAMED_CLUES = 3;
 /** A shorter term stands in any error by chance. */
 const MIN_TERM_LENGTH = 3;
-
-/** What the steps did to these members, with one item for each line. The latest comes first. */
-export function stepsBehind(
-  run: FailedRun,
-  members: readonly MemberFacts[],
-): readonly Pick<Clue, "action" | "steps">[] {
-  const clues = members.flatMap((member) => cluesOf(run, member)).filter(({ steps }) => steps.length > 0);
-  const startOf = ({ steps }: Pick<Clue, "steps">): number => steps[0]?.startMs ?? 0;
-
-  return [...Map.groupBy(clues, linesOf).values()]
-    .map((ofLine) => ({ steps: stepsOf(ofLine), action: describeClues(ofLine) }))
-    .toSorted((first, second) => startOf(second) - startOf(first));
-}
 
 function linesOf({ steps }: Clue): string {
   return unique(steps.map(lineOf)).toSorted().join(" ");
@@ -64,12 +51,13 @@ export function memberDiffers(run: FailedRun, known: readonly Diagnosis[]): read
       decisiveOf(run, member, suspectsOf(run, member, [...known, ...diagnoses])),
     );
     const suspects = suspectsByMember.find(({ length }) => length > 0);
-    if (suspects === undefined) continue;
+    const [first] = members;
+    if (first === undefined || suspects === undefined) continue;
 
     // The log of a member without a quorum only says that its peers are gone.
-    const noQuorum = statesOf(run).find(({ id }) => id === "no-quorum" && members[0]?.isRunning);
+    const noQuorum = statesOf(run).find(({ id }) => id === "no-quorum" && first.isRunning);
     diagnoses.push({
-      summary: noQuorum?.summary ?? describeFailureState(run, members),
+      summary: noQuorum?.summary ?? `${describeCondition(run, first, members)}.`,
       steps: stepsOf(suspectsByMember.flat()),
       action: `${describeClues(suspects)}.`,
     });

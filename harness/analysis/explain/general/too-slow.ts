@@ -3,10 +3,12 @@ import { entriesOf, type StepEntry } from "../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 
 /** Blames a missed RTO on the line that took most of the time, if one did. */
-export function tooSlow({ hasFailed, ledger, timeline }: FailedRun): Diagnosis | undefined {
+export function tooSlow({ ledger, summaryOf, timeline }: FailedRun): Diagnosis | undefined {
   const { applicationBackAtMs, injectedAtMs, podServedAtMs, steadyAgainSinceMs } = timeline;
   if (injectedAtMs === null || steadyAgainSinceMs === null || podServedAtMs === null) return undefined;
-  if (applicationBackAtMs === null || !hasFailed("recovery-time-within-objective")) return undefined;
+
+  const summary = summaryOf("recovery-time-within-objective");
+  if (applicationBackAtMs === null || summary === undefined) return undefined;
 
   const endMs = Math.max(steadyAgainSinceMs, podServedAtMs ?? 0, applicationBackAtMs ?? 0);
   const steps = entriesOf(ledger, "step").filter(({ part }) => part === "recovery");
@@ -16,7 +18,7 @@ export function tooSlow({ hasFailed, ledger, timeline }: FailedRun): Diagnosis |
     if (durationMs <= (endMs - injectedAtMs) / 2) continue;
 
     return {
-      summary: "The recovery took longer than the RTO.",
+      summary,
       steps: stepsOfLine,
       action: `took ${formatMs(durationMs)}.`,
     };

@@ -8,7 +8,6 @@ import { noUsableBackup } from "./backup/no-usable-backup.ts";
 import { notASnapshot } from "./backup/not-a-snapshot.ts";
 import { olderBackup } from "./backup/older-backup.ts";
 import { skipHashCheck } from "./backup/skip-hash-check.ts";
-import { staleBackup } from "./backup/stale-backup.ts";
 import { staleCopy } from "./backup/stale-copy.ts";
 import { certificateForOldAddress } from "./certificates/certificate-for-old-address.ts";
 import { certificateNotRenewed } from "./certificates/certificate-not-renewed.ts";
@@ -22,6 +21,7 @@ import { revisionReset } from "./data/revision-reset.ts";
 import { startedEmpty } from "./data/started-empty.ts";
 import { identityCopied } from "./dqlite/identity-copied.ts";
 import { identityOfNewInstall } from "./dqlite/identity-of-new-install.ts";
+import { oldNodeListed } from "./dqlite/old-node-listed.ts";
 import { ownClusterTookWrites } from "./dqlite/own-cluster-took-writes.ts";
 import { segmentsMixed } from "./dqlite/segments-mixed.ts";
 import { staleSource } from "./dqlite/stale-source.ts";
@@ -46,7 +46,9 @@ import { differentTokens } from "./restore/different-tokens.ts";
 import { noMemberFlags } from "./restore/no-member-flags.ts";
 import { noRevisionBump } from "./restore/no-revision-bump.ts";
 import { oneMemberRestored } from "./restore/one-member-restored.ts";
+import { restoredIntoLiveCluster } from "./restore/restored-into-live-cluster.ts";
 import { restoreIntoLiveFolder } from "./restore/restore-into-live-folder.ts";
+import { restoreLosesWrites } from "./restore/restore-loses-writes.ts";
 import { restoreNotUsed } from "./restore/restore-not-used.ts";
 import { wrongMemberFlags } from "./restore/wrong-member-flags.ts";
 import { jobStopped } from "./services/job-stopped.ts";
@@ -58,6 +60,7 @@ import { waitsForQuorum } from "./services/waits-for-quorum.ts";
 import { addressLost } from "./settings/address-lost.ts";
 import { forceNewClusterKept } from "./settings/force-new-cluster-kept.ts";
 import { oldAddressKept } from "./settings/old-address-kept.ts";
+import { quotaLowered } from "./settings/quota-lowered.ts";
 import { settingChanged } from "./settings/setting-changed.ts";
 import { settingIgnored } from "./settings/setting-ignored.ts";
 
@@ -85,14 +88,16 @@ export const MISTAKES: readonly Mistake[] = [
   certificateNotRenewed,
 
   // The restored or copied data
+  restoredIntoLiveCluster,
   noMemberFlags,
   wrongMemberFlags,
   differentTokens,
   differentSnapshots,
   oneMemberRestored,
-  staleBackup,
+  restoreLosesWrites,
   identityCopied,
   identityOfNewInstall,
+  oldNodeListed,
   ownClusterTookWrites,
   staleSource,
   segmentsMixed,
@@ -113,6 +118,7 @@ export const MISTAKES: readonly Mistake[] = [
   memberNotStarted,
   memberNotRemoved,
   leftStopped,
+  quotaLowered,
   alarmLeft,
   keysDeleted,
   noRevisionBump,

@@ -30,6 +30,8 @@ export interface DrillFacts {
   readonly hasApiServers: boolean;
   /** What the fault deletes on every member. A machine's data is deleted with it. */
   readonly deletesAll: "data" | "machines" | undefined;
+  /** Whether the members that the fault does not hit are a majority. */
+  readonly sparesQuorum: boolean;
 }
 
 /** A command of a runbook, with the text around it. */

@@ -1,11 +1,11 @@
 /** Puts the changes of files into words. */
 import type { FileChange } from "../../changes/index.ts";
 import { formatBytes } from "../../../core/index.ts";
-import type { FileState } from "../../../ledger/index.ts";
+import { hostName, type FileState, type Ledger } from "../../../ledger/index.ts";
 import type { Change } from "../result.ts";
 
 /** Leaves out what has only been moved, removed or handed over together with its folder. */
-export function describeFileChanges(changes: readonly FileChange[]): readonly Change[] {
+export function describeFileChanges(ledger: Ledger, changes: readonly FileChange[]): readonly Change[] {
   const keyOf = ({ after, change, node }: FileChange, path: string): string =>
     [node, change, path, change === "access" && after?.owner].join(" ");
   const keys = new Set(changes.map((change) => keyOf(change, change.path)));
@@ -15,7 +15,7 @@ export function describeFileChanges(changes: readonly FileChange[]): readonly Ch
     const mayFollow = isHandedOver || change.change === "moved" || change.change === "removed";
     return mayFollow && keys.has(keyOf(change, change.path.slice(0, change.path.lastIndexOf("/"))));
   };
-  return changes.filter((change) => !followsFolder(change)).map(describeFileChange);
+  return changes.filter((change) => !followsFolder(change)).map((change) => describeFileChange(ledger, change));
 }
 
 const EFFECT_BY_CHANGE = {
@@ -27,13 +27,13 @@ const EFFECT_BY_CHANGE = {
   unchanged: "none",
 } as const;
 
-function describeFileChange(change: FileChange): Change {
+function describeFileChange(ledger: Ledger, change: FileChange): Change {
   const { node, path, sameAs = [], unlisted } = change;
   const details = detailsOf(change);
 
   const [original] = sameAs;
   if (original !== undefined && change.change !== "moved") {
-    details.push(`same contents as ${original.node}:${original.path}`);
+    details.push(`same contents as ${hostName(ledger, original.node)}:${original.path}`);
   }
   if (unlisted !== undefined) details.push(`${unlisted} paths in it are not listed`);
 

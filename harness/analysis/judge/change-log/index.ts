@@ -8,7 +8,7 @@ import {
   stepsAt,
 } from "../../changes/index.ts";
 import { memoize, unique } from "../../../core/index.ts";
-import { entriesOf, type Ledger, type StepEntry } from "../../../ledger/index.ts";
+import { entriesOf, hostName, type Ledger, type StepEntry } from "../../../ledger/index.ts";
 import type { Change, DrillResult } from "../result.ts";
 import { changeEvents, settingChanges } from "./events.ts";
 import { describeFileChanges } from "./files.ts";
@@ -34,7 +34,7 @@ export const changesByStep = memoize((ledger: Ledger): ReadonlyMap<StepEntry, re
     steps.map(({ line, node, startMs }) => `${line} ${node} ${startMs}`).join(),
   );
   for (const group of groups.values()) {
-    for (const change of describeFileChanges(group)) add(change, group[0]?.steps ?? []);
+    for (const change of describeFileChanges(ledger, group)) add(change, group[0]?.steps ?? []);
   }
 
   for (const { change, isAutomatic, ...moment } of changeEvents(ledger)) {
@@ -48,7 +48,7 @@ export function changeLogResult(ledger: Ledger): Pick<DrillResult, "changeLog"> 
   if (!hasChangeLog(ledger)) return {};
 
   const files = lastingFileChanges(ledger).filter(({ path }) => !isEmptiedAtBoot(path));
-  const lasting = [...lastingSettings(ledger), ...lastingEvents(ledger), ...describeFileChanges(files)];
+  const lasting = [...lastingSettings(ledger), ...lastingEvents(ledger), ...describeFileChanges(ledger, files)];
   return { changeLog: { lasting, gaps: describeGaps(ledger) } };
 }
 
@@ -106,7 +106,9 @@ function isUnitAsBefore({ effect, name, node, subject }: Change, ledger: Ledger)
 }
 
 function describeGaps(ledger: Ledger): readonly string[] {
-  return unique(
-    changeGaps(ledger).map(({ node, reason, subject }) => `${subject} of ${node ?? "the cluster"} (${reason})`),
-  );
+  const descriptions = changeGaps(ledger).map(({ node, reason, subject }) => {
+    const owner = node === null ? "the cluster" : hostName(ledger, node);
+    return `${subject} of ${owner} (${reason})`;
+  });
+  return unique(descriptions);
 }

@@ -1,6 +1,6 @@
 /** Checks for problems after the recovery: damage that remains, a panic, an old member that rejoins, or a failing upgrade. */
-import { listOf, unique } from "../../../core/index.ts";
-import { effectiveSettings, type EntryOf } from "../../../ledger/index.ts";
+import { listOf, plural, unique } from "../../../core/index.ts";
+import { effectiveSettings, listHosts, type EntryOf } from "../../../ledger/index.ts";
 import { restartEndEntry } from "../../measure/index.ts";
 import {
   failed,
@@ -86,7 +86,7 @@ export const AFTER_RECOVERY_CHECKS = {
     source: "https://github.com/etcd-io/etcd/issues/13509",
     appliesTo: FULL_RUNS,
     judge: (evidence) => {
-      const { all, nodes, timeline } = evidence;
+      const { all, hostOf, nodes, timeline } = evidence;
       const sinceMs = timeline.steadyAgainSinceMs;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
       if (nodes.length === 0) return inconclusive("The run recorded no nodes.");
@@ -95,9 +95,12 @@ export const AFTER_RECOVERY_CHECKS = {
       const untilMs = quietPeriodsEndMs(evidence);
       const candidateLines = all("log-line").filter((entry) => entry.atMs >= sinceMs && entry.notBeforeMs <= untilMs);
       const certainLines = candidateLines.filter((entry) => entry.notBeforeMs >= sinceMs && entry.atMs <= untilMs);
-      const describe = ({ line, node, process }: EntryOf<"log-line">): string => `${node}: ${process}: ${line}`;
+      const describe = ({ line, node, process }: EntryOf<"log-line">): string => `${hostOf(node)}: ${process}: ${line}`;
       if (certainLines.length > 0) {
-        return failed(`${certainLines.length} fatal lines were logged after the recovery.`, certainLines.map(describe));
+        return failed(
+          `The members logged ${plural(certainLines.length, "fatal line")} after the recovery.`,
+          certainLines.map(describe),
+        );
       }
 
       const dataGaps = [
@@ -136,7 +139,7 @@ export const AFTER_RECOVERY_CHECKS = {
     source: "https://github.com/etcd-io/etcd/issues/19557",
     parameters: ({ triesUpgrade }) => (triesUpgrade ? {} : null),
     judge: (evidence) => {
-      const { all, ledger } = evidence;
+      const { all, hostOf, ledger } = evidence;
       const upgrade = all("upgrade").at(-1);
       if (upgrade === undefined) return inconclusive("The upgrade was not attempted.", [], [restartGapReason(ledger)]);
 
@@ -158,19 +161,19 @@ export const AFTER_RECOVERY_CHECKS = {
       // If the harness failed to restart a lost member on its old data, it may have left a data directory missing.
       const oldDataTestFailed = all("old-data").some(({ event }) => event === "failed");
       if (crashedMembers.length > 0 && !oldDataTestFailed) {
-        const crashedNodes = crashedMembers.map(({ node }) => node).join(", ");
+        const crashedHosts = listHosts(ledger, crashedMembers);
         const error = extractErrorField(crashedMembers[0]?.fatalLine ?? "");
         const oldMinorVersion = oldProgram.version.split(".", 2).join(".");
         return failed(
-          `The recovered cluster cannot be upgraded: ${newRelease} does not start on the data of ${crashedNodes} (${error}), although ${oldProgram.version} did. ` +
+          `The recovered cluster cannot be upgraded: ${newRelease} does not start on the data of ${crashedHosts} (${error}), although ${oldProgram.version} did. ` +
             `Before an upgrade, run all members with the latest ${oldMinorVersion} release, and drill again with it.`,
-          crashedMembers.map(({ fatalLine, node }) => `${node}: ${fatalLine}`),
+          crashedMembers.map(({ fatalLine, node }) => `${hostOf(node)}: ${fatalLine}`),
         );
       }
 
       const uncertainties = members.flatMap(({ fatalLine, node, isRunning, write }) => {
-        if (!isRunning) return `${node} exited: ${fatalLine ?? "its log does not say why"}`;
-        return write === "acknowledged" ? [] : `${node} accepted no write in time`;
+        if (!isRunning) return `${hostOf(node)} exited: ${fatalLine ?? "its log does not say why"}`;
+        return write === "acknowledged" ? [] : `${hostOf(node)} accepted no write in time`;
       });
       if (uncertainties.length > 0 || members.length === 0) {
         return inconclusive(
@@ -237,9 +240,9 @@ const LOG_POLL_INTERVAL_MS = 500;
 
 /** Describes the part of the node's log that was not scanned for errors, or returns null if there is none. */
 function findLogScanGap(evidence: Evidence, node: string, sinceMs: number): DataGap | null {
-  const { all, ledger } = evidence;
+  const { all, hostOf, ledger } = evidence;
   const makeGap = (text: string, gap: EvidenceGap = "unexplained"): DataGap => ({
-    description: `${node}: ${text}`,
+    description: `${hostOf(node)}: ${text}`,
     gap,
   });
   const scan = all("log-scan").find((entry) => entry.node === node);

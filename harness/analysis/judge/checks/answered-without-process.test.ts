@@ -43,5 +43,5 @@ test.each<readonly [string, readonly LedgerEntry[], readonly string[]]>([
     ["n1 exited 3 ms into the run, yet answered at 15 ms with no restart recorded"],
   ],
 ])("reports a node only for a reply without a process: %s", (_, entries, expected) => {
-  expect(findRepliesWithoutProcess(entries)).toEqual(expected);
+  expect(findRepliesWithoutProcess(entries, (node) => node)).toEqual(expected);
 });

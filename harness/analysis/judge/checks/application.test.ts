@@ -284,7 +284,9 @@ test("says which data a pass covers, and which pods were not replaced", () => {
 test("reports the volumes as they are after the recovery", () => {
   const ledger = patchEntries(ledgerWithClaim(sound), "volumes", { when: "after" }, { claims: [] });
 
-  expect(verdictOf(ledger)).toMatch(/Volumes +none after the recovery/);
+  expect(runReport(ledger, judge(ledger)).facts).toContainEqual(
+    expect.objectContaining({ label: "volumes", value: "none after the recovery" }),
+  );
 });
 
 test("names the application if it cannot be read after the reboot", () => {
@@ -295,7 +297,10 @@ test("names the application if it cannot be read after the reboot", () => {
     { kind: "restart", atMs: AT.allRestarted, event: "failed", node: null, detail: "no such table" },
   ]);
 
-  expect(verdictOf(ledger)).toMatch(/: the application orders did not survive the (reboot|restart)$/m);
+  expect(verdictOf(ledger)).toMatch(
+    /: the application orders has been down since the restart; etcd itself is healthy$/m,
+  );
+  expect(verdictOf(ledger)).toMatch(/Downtime +orders down since the reboot/);
   expect(findingOf(ledger, DATA)).toMatchObject({
     summary: "The application orders could not be read after the reboot.",
     details: ["no such table"],

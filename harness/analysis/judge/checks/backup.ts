@@ -1,6 +1,7 @@
 /** Checks what the backup steps have left. */
 import { finalPathOf, isEmptiedAtBoot } from "../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
+import { listHosts } from "../../../ledger/index.ts";
 import { backupsOf, backupSteps } from "../../measure/index.ts";
 import { inconclusive, passed, proven, skipped, type Checks, type CheckResult } from "../check.ts";
 import { isFailedStep, type Evidence } from "../evidence.ts";
@@ -22,7 +23,7 @@ export const BACKUP_CHECKS = {
 } satisfies Partial<Checks>;
 
 function judgeBackup(evidence: Evidence): CheckResult {
-  const { all, ledger } = evidence;
+  const { all, hostOf, ledger } = evidence;
   if (all("backups").length === 0) return inconclusive("The backup was not read.");
 
   const { isComplete, remaining, usable } = backupsOf(ledger);
@@ -42,7 +43,7 @@ function judgeBackup(evidence: Evidence): CheckResult {
   const result =
     newest === undefined
       ? skipped("Drillbook cannot read this backup, so it is tested only by restoring it.")
-      : passed(`${newest.path} on ${newest.node} holds revision ${newest.revision}.`);
+      : passed(`${newest.path} on ${hostOf(newest.node)} holds revision ${newest.revision}.`);
 
   const notes = [...describeDamagedBackups(evidence), ...describeRemovedBackups(evidence)];
   return notes.length === 0 ? result : { ...result, notes };
@@ -53,8 +54,8 @@ function describeDamagedBackups({ ledger }: Evidence): readonly string[] {
   const copiesByPath = Map.groupBy(damaged, ({ path }) => path);
 
   return [...copiesByPath].map(([path, copies]) => {
-    const nodes = listOf(copies.map(({ node }) => node));
-    return `the backup ${path} on ${nodes} is damaged: ${copies[0]?.problem}`;
+    const hosts = listHosts(ledger, copies);
+    return `the backup ${path} on ${hosts} is damaged: ${copies[0]?.problem}`;
   });
 }
 
@@ -68,8 +69,8 @@ function describeRemovedBackups(evidence: Evidence): readonly string[] {
 
   for (const { node, path } of backups) {
     const finalPath = finalPathOf(evidence, { node, path });
-    if (finalPath === undefined) deleted.push(`${path} on ${node}`);
-    else if (finalPath !== path) moved.push(`${path} on ${node} to ${finalPath}`);
+    if (finalPath === undefined) deleted.push(`${path} on ${evidence.hostOf(node)}`);
+    else if (finalPath !== path) moved.push(`${path} on ${evidence.hostOf(node)} to ${finalPath}`);
   }
 
   return [
@@ -93,7 +94,7 @@ function isForApplication({ audit, inRecovery, ledger, spec, timeline }: Evidenc
 
 function judgeMissingBackup(evidence: Evidence): CheckResult {
   const lost = backupsOf(evidence.ledger).files.filter(({ kind }) => kind !== "damaged");
-  const places = lost.map(({ node, path }) => `${path} on ${node}`);
+  const places = lost.map(({ node, path }) => `${path} on ${evidence.hostOf(node)}`);
   const summary =
     lost.length === 0
       ? "The backup steps left no usable backup."

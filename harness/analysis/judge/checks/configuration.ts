@@ -1,6 +1,7 @@
 /** Judges `configuration-kept`: a side effect fails the check, and any other drift since before the fault is a note. */
 import { compareStarts, differencesOf, stepsToBlame, type Difference } from "../../changes/index.ts";
 import { unique } from "../../../core/index.ts";
+import { listHosts } from "../../../ledger/index.ts";
 import { failed, inconclusive, passed, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
 import { restartGapReason } from "../gaps.ts";
@@ -75,12 +76,12 @@ function failOnSideEffects(
 }
 
 function whyUndecided(evidence: Evidence): CheckResult | undefined {
-  const { all, ledger, nodes } = evidence;
+  const { all, hostOf, ledger, nodes } = evidence;
   const comparisons = compareStarts(evidence);
 
   const unrecordedNodes = nodes.filter((node) => comparisons.every((comparison) => comparison.node !== node));
   if (unrecordedNodes.length > 0 || nodes.length === 0) {
-    return inconclusive("Not every member's start command is recorded.", unrecordedNodes);
+    return inconclusive("Not every member's start command is recorded.", unrecordedNodes.map(hostOf));
   }
 
   const problems = unique(comparisons.flatMap(({ problem }) => problem ?? []));
@@ -91,7 +92,7 @@ function whyUndecided(evidence: Evidence): CheckResult | undefined {
 
   const unrestartedNodes = findUnrestartedNodes(evidence);
   if (unrestartedNodes.length > 0) {
-    const summary = `The configuration on disk is not known: the drill could not confirm a restart of ${unrestartedNodes.join(", ")}.`;
+    const summary = `The configuration on disk is not known: the drill could not confirm a restart of ${listHosts(ledger, unrestartedNodes)}.`;
     return inconclusive(summary, [], [restartGapReason(ledger)]);
   }
 
@@ -117,7 +118,8 @@ function describeOnce(differences: readonly Difference[], evidence: Evidence): r
   const groups = Map.groupBy(differences, ({ name, node, text }) => (node === undefined ? text : name));
 
   return [...groups.values()].flatMap(([first, ...others]) => {
-    const likewise = others.length === 0 ? "" : `; the same on ${others.map(({ node }) => node).join(" and ")}`;
+    const otherNodes = others.flatMap(({ node }) => node ?? []);
+    const likewise = otherNodes.length === 0 ? "" : `; the same on ${listHosts(evidence.ledger, otherNodes)}`;
     return first === undefined ? [] : `${describe(first, evidence)}${likewise}`;
   });
 }

@@ -73,7 +73,8 @@ export const CONSISTENCY_CHECKS = {
     source: "https://github.com/etcd-io/etcd/issues/13766",
     needsOldCluster: true,
     appliesTo: FULL_RUNS,
-    judge: ({ audit, unsupported, nodes, spec }) => {
+    judge: (evidence) => {
+      const { audit, unsupported, nodes, spec } = evidence;
       const noHashReason = unsupported["state-hash"];
       let differences: string[] = [];
       const uncertainties: string[] = [];
@@ -87,7 +88,10 @@ export const CONSISTENCY_CHECKS = {
 
         const readBackGaps = members.flatMap(({ gap }) => gap ?? []);
         gaps.push(...readBackGaps);
-        differences = differences.concat(markerDifferences(members), keyDifferences(completeReadBacks, pass));
+        differences = differences.concat(
+          markerDifferences(evidence, members),
+          keyDifferences(evidence, completeReadBacks, pass),
+        );
 
         const { differ, comparable } = compareHashes(members);
         if (differ) {
@@ -123,7 +127,7 @@ export const CONSISTENCY_CHECKS = {
     source: "https://etcd.io/docs/v3.6/learning/api_guarantees/",
     needsOldCluster: true,
     appliesTo: FULL_RUNS,
-    judge: ({ audit, nodes }) => {
+    judge: ({ audit, hostOf, nodes }) => {
       const { readBacks, violations } = audit;
       if (violations.length > 0) return inconclusive("The ledger is inconsistent, so no state was compared.");
 
@@ -133,7 +137,7 @@ export const CONSISTENCY_CHECKS = {
       for (const node of nodes) {
         const [firstRead, secondRead] = readBacks.filter((readBack) => readBack.node === node && readBack.complete);
         if (firstRead === undefined || secondRead === undefined) {
-          unreadNodes.push(`${node}: its data was not fully read both before and after the restart`);
+          unreadNodes.push(`${hostOf(node)}: its data was not fully read both before and after the restart`);
           continue;
         }
 
@@ -141,7 +145,7 @@ export const CONSISTENCY_CHECKS = {
           const write = audit.histories.byKey.get(key)?.writes.at(-1);
           const mayBeLateWrite =
             write !== undefined && audit.late.has(write) && produces(write, current) && !produces(write, previous);
-          const change = `${printable(key)} on ${node}: ${keyText(previous)} before the restart, ${keyText(current)} after it`;
+          const change = `${printable(key)} on ${hostOf(node)}: ${keyText(previous)} before the restart, ${keyText(current)} after it`;
           if (mayBeLateWrite) {
             lateChanges.push(change);
           } else {
@@ -185,19 +189,21 @@ export const CONSISTENCY_CHECKS = {
 } satisfies Partial<Checks>;
 
 /** All members must report the same revision for the harness's last write (`marker`), which happened once. */
-function markerDifferences(members: readonly MemberReadBack[]): string[] {
+function markerDifferences({ hostOf }: Evidence, members: readonly MemberReadBack[]): string[] {
   const differences: string[] = [];
   for (const { complete, marker, node, pass } of members) {
     if (complete && marker !== null && marker.storedRev !== marker.ackedRev) {
       differences.push(
-        `the final test write ${describePass(pass)}: acknowledged at revision ${marker.ackedRev}, held at ${marker.storedRev} on ${node}`,
+        `the final test write ${describePass(pass)}: acknowledged at revision ${marker.ackedRev}, held at ${marker.storedRev} on ${hostOf(node)}`,
       );
     }
   }
 
   for (const { lacksMarker, node, pass } of members) {
     if (lacksMarker) {
-      differences.push(`the final test write ${describePass(pass)}: ${node} reached its revision, but lacks it`);
+      differences.push(
+        `the final test write ${describePass(pass)}: ${hostOf(node)} reached its revision, but lacks it`,
+      );
     }
   }
 
@@ -205,14 +211,18 @@ function markerDifferences(members: readonly MemberReadBack[]): string[] {
 }
 
 /** Compares the first member with each of the others. */
-function keyDifferences([first, ...others]: readonly MemberReadBack[], pass: ReadBackPass): string[] {
+function keyDifferences(
+  { hostOf }: Evidence,
+  [first, ...others]: readonly MemberReadBack[],
+  pass: ReadBackPass,
+): string[] {
   if (first === undefined) return [];
 
   const differences: string[] = [];
   for (const other of others) {
     for (const { key, left, right } of differingKeys(first, other)) {
       differences.push(
-        `${printable(key)} ${describePass(pass)}: ${keyText(left)} on ${first.node}, ${keyText(right)} on ${other.node}`,
+        `${printable(key)} ${describePass(pass)}: ${keyText(left)} on ${hostOf(first.node)}, ${keyText(right)} on ${hostOf(other.node)}`,
       );
     }
   }
@@ -220,7 +230,9 @@ function keyDifferences([first, ...others]: readonly MemberReadBack[], pass: Rea
   return differences;
 }
 
-function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
+function checkEpoch(evidence: Evidence, epoch: Epoch) {
+  const { all } = evidence;
+  const { histories } = evidence.audit;
   const answeredReads = all("operation").filter(({ op, outcome }) => op === "get" && outcome === "acknowledged");
   const epochReads = answeredReads.filter(({ atMs, sentAtMs }) => sentAtMs >= epoch.fromMs && atMs < epoch.untilMs);
   const readsByKey = Map.groupBy(epochReads, ({ key }) => key);
@@ -240,7 +252,9 @@ function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
     const isInCounterexample = ({ id, key, op, transaction }: OperationEntry): boolean =>
       ids.includes(id) || (op !== "get" && ids.includes(transaction ?? id) && keys.includes(key));
     const counterexampleOps = all("operation").filter(isInCounterexample);
-    const lines = counterexampleOps.sort((a, b) => a.sentAtMs - b.sentAtMs).map((op) => `  ${describeOp(op)}`);
+    const lines = counterexampleOps
+      .sort((a, b) => a.sentAtMs - b.sentAtMs)
+      .map((op) => `  ${describeOp(evidence, op)}`);
     counterexamples.push([`${epoch.name}, these operations are not linearizable:`, ...lines]);
   };
 
@@ -254,7 +268,8 @@ function checkEpoch({ audit: { histories }, all }: Evidence, epoch: Epoch) {
   return { epoch, keys: readsByKey.size, undecided: undecidedCount, counterexamples };
 }
 
-function describeOp({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, transaction }: OperationEntry): string {
+function describeOp({ hostOf }: Evidence, operation: OperationEntry): string {
+  const { id, key, op, node, sentAtMs, atMs, outcome, valueHash, transaction } = operation;
   const value = valueHash?.slice(0, SHOWN_HASH_DIGITS);
   const transactionClause = transaction === null ? "" : ` of transaction ${transaction}`;
   const valueClause = value ? ` of ${value}` : "";
@@ -262,7 +277,7 @@ function describeOp({ id, key, op, node, sentAtMs, atMs, outcome, valueHash, tra
 
   const description = op === "get" ? `read ${id} found ${value ?? "nothing"}` : write;
   const endTimeOrOutcome = outcome === "acknowledged" ? atMs.toFixed(1) : outcome;
-  return `${printable(key)}: ${description}, through ${node}, ${sentAtMs.toFixed(1)} to ${endTimeOrOutcome} ms`;
+  return `${printable(key)}: ${description}, through ${hostOf(node)}, ${sentAtMs.toFixed(1)} to ${endTimeOrOutcome} ms`;
 }
 
 function* differingKeys(member: MemberReadBack, other: MemberReadBack) {

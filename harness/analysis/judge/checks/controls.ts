@@ -1,6 +1,6 @@
 /** Checks for control runs, which omit the fault or the runbook to show that the drill's result depends on both. */
 import { formatMs, formatProbed, unique } from "../../../core/index.ts";
-import type { CheckId, LedgerEntry, StepEntry } from "../../../ledger/index.ts";
+import { listHosts, type CheckId, type LedgerEntry, type StepEntry } from "../../../ledger/index.ts";
 import { endsRecoveryWait, longestProbeGap, healthWithoutRunbook, type Recovery } from "../../measure/index.ts";
 import { spanAfterFault } from "../noise.ts";
 import {
@@ -31,7 +31,9 @@ export const CONTROL_CHECKS = {
       if (status === null || injectedAtMs === null) return inconclusive("The control run did not start.");
 
       const fault = evidence.all("fault").find((entry) => entry.targets.length > 0 || entry.fault !== "none");
-      if (fault !== undefined) return broken(`A fault was injected: ${fault.fault} on ${fault.targets.join(", ")}.`);
+      if (fault !== undefined) {
+        return broken(`A fault was injected: ${fault.fault} on ${listHosts(ledger, fault.targets)}.`);
+      }
       if (timeline.detectedAtMs !== null) {
         return failed("An alert fired although no fault was injected.", [], waitSpan);
       }
@@ -112,7 +114,7 @@ export const CONTROL_CHECKS = {
       if (restarts.missing.length > 0 || restarts.lastAtMs === null) {
         return inconclusive(
           "This control run is invalid, because it did not restart every stopped member.",
-          restarts.missing.map((node) => `${node} was not started`),
+          restarts.missing.map((node) => `${evidence.hostOf(node)} was not started`),
         );
       }
       if (!everConverged(evidence)) return judgeStayedDown(evidence, restarts.lastAtMs);

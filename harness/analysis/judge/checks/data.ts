@@ -1,6 +1,7 @@
 /** Checks for lost, resurrected and duplicated writes. */
 import { unrestoredNodes } from "../../changes/index.ts";
-import { formatLimit, formatProbed, listOf, plural } from "../../../core/index.ts";
+import { formatLimit, formatProbed, plural } from "../../../core/index.ts";
+import { listHosts } from "../../../ledger/index.ts";
 import { countUniqueKeys, type WriteAudit, type InvalidRead } from "../write-audit.ts";
 import { broken, failed, inconclusive, passed, proven, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import { describeLoss, printable, type Evidence } from "../evidence.ts";
@@ -23,9 +24,9 @@ export const DATA_CHECKS = {
     appliesTo: FULL_RUNS,
     causes: ["every-member-writes", "survives-rolling-restart"],
     explainsGaps: ["corrupt"],
-    judge: ({ audit: { readBacks }, nodes, timeline }) => {
+    judge: ({ audit: { readBacks }, hostOf, ledger, nodes, timeline }) => {
       const describeReadBack = ({ node, pass, reason }: MemberReadBack): string =>
-        `${node} ${describePass(pass)}: ${reason}`;
+        `${hostOf(node)} ${describePass(pass)}: ${reason}`;
       const contradictoryReadBacks = readBacks.filter((readBack) => readBack.isContradictory);
       if (contradictoryReadBacks.length > 0) {
         return broken(
@@ -36,8 +37,8 @@ export const DATA_CHECKS = {
 
       const incompleteReadBacks = readBacks.filter((readBack) => !readBack.complete);
       const details = incompleteReadBacks.map(describeReadBack);
-      const corruptNodes = [...new Set(readBacks.flatMap(({ gap, node }) => (gap === "corrupt" ? [node] : [])))];
-      if (corruptNodes.length > 0) return failed(`The database is corrupt on ${corruptNodes.join(", ")}.`, details);
+      const corrupt = readBacks.filter(({ gap }) => gap === "corrupt");
+      if (corrupt.length > 0) return failed(`The database is corrupt on ${listHosts(ledger, corrupt)}.`, details);
       if (nodes.length === 0) return inconclusive("The run recorded no nodes.");
 
       const gaps = incompleteReadBacks.flatMap(({ gap }) => gap ?? []);
@@ -62,7 +63,7 @@ export const DATA_CHECKS = {
       const { audit } = evidence;
       const { acknowledged } = audit.totals;
       const lostWrites = audit.lost.filter((loss) => !loss.afterRecoveryPoint);
-      const missedPuts = badReads(audit, "absent").map(describeAnomaly);
+      const missedPuts = badReads(evidence, "absent").map(describeAnomaly);
       if (lostWrites.length > 0) return lossFailure(evidence, lostWrites, missedPuts);
       if (missedPuts.length > 0) {
         return proven(`${plural(missedPuts.length, "linearizable read")} missed an acknowledged put.`, missedPuts);
@@ -78,7 +79,7 @@ export const DATA_CHECKS = {
       const summary = `All ${acknowledged} acknowledged writes are present on every member${exceptClause}.`;
       if (startData.outcome !== "passed") return startData;
 
-      return withEarlyReads({ ...startData, summary: summary + startData.summary }, audit);
+      return withEarlyReads({ ...startData, summary: summary + startData.summary }, evidence);
     },
   },
 
@@ -93,7 +94,8 @@ export const DATA_CHECKS = {
     needsOldCluster: true,
     appliesTo: FULL_RUNS,
     ignoresUnansweredWrites: true,
-    judge: ({ audit }) => {
+    judge: (evidence) => {
+      const { audit } = evidence;
       const { anomalies, totals } = audit;
       const {
         ambiguous = [],
@@ -103,7 +105,7 @@ export const DATA_CHECKS = {
       } = Object.groupBy(anomalies, (anomaly) => anomaly.kind);
 
       // Count only reads of an outdated or unknown value here. Other checks report the other kinds of bad reads.
-      const wrongReads = badReads(audit, "old", "foreign");
+      const wrongReads = badReads(evidence, "old", "foreign");
       const violations = [...resurrected, ...phantom, ...ambiguous, ...wrongReads];
       if (violations.length > 0) {
         const tallies = [
@@ -119,7 +121,7 @@ export const DATA_CHECKS = {
         return proven(`${countTexts.join("; ")}.`, violations.map(describeAnomaly));
       }
 
-      const refusedButApplied = [...refused, ...badReads(audit, "refused")];
+      const refusedButApplied = [...refused, ...badReads(evidence, "refused")];
       const summary = `${countUniqueKeys(refusedButApplied)} writes that Drillbook recorded as refused were applied, so Drillbook has misclassified an error.`;
       if (refusedButApplied.length > 0) return broken(summary, refusedButApplied.map(describeAnomaly));
       if (totals.attempted === 0) return inconclusive("Nothing was written.");
@@ -140,9 +142,10 @@ export const DATA_CHECKS = {
     appliesTo: FULL_RUNS,
     needs: "revisions",
     ignoresUnansweredWrites: true,
-    judge: ({ audit }) => {
+    judge: (evidence) => {
+      const { audit } = evidence;
       const { anomalies, canDetectDuplicates, totals } = audit;
-      const duplicates = [...anomalies.filter(({ kind }) => kind === "duplicated"), ...badReads(audit, "rewritten")];
+      const duplicates = [...anomalies.filter(({ kind }) => kind === "duplicated"), ...badReads(evidence, "rewritten")];
       const keyCount = countUniqueKeys(duplicates);
       if (keyCount > 0) {
         return proven(
@@ -229,8 +232,8 @@ export const DATA_CHECKS = {
   },
 } satisfies Partial<Checks>;
 
-function withEarlyReads(result: CheckResult, audit: WriteAudit): CheckResult {
-  const count = badReads(audit, "not-yet-restored").length;
+function withEarlyReads(result: CheckResult, evidence: Evidence): CheckResult {
+  const count = badReads(evidence, "not-yet-restored").length;
   if (count === 0) return result;
 
   const sentence = `The datastore served requests before the backup was restored, so ${plural(count, "read")} missed a key.`;
@@ -238,9 +241,10 @@ function withEarlyReads(result: CheckResult, audit: WriteAudit): CheckResult {
 }
 
 function lossFailure(evidence: Evidence, lostWrites: readonly LostWrite[], missedPuts: readonly string[]): CheckResult {
+  const details = lostWrites.map((lostWrite) => describeLoss(evidence.ledger, lostWrite));
   if (isLostAtRestart(evidence)) {
     const summary = `${plural(lostWrites.length, "acknowledged write")} survived the recovery, but not the restart.`;
-    return { ...proven(summary, lostWrites.map(describeLoss)), reason: "lost-at-restart" };
+    return { ...proven(summary, details), reason: "lost-at-restart" };
   }
 
   const { acknowledged } = evidence.audit.totals;
@@ -251,13 +255,13 @@ function lossFailure(evidence: Evidence, lostWrites: readonly LostWrite[], misse
   const olderLoss = startData.outcome === "failed" ? startData.summary : undefined;
 
   const summary = [loss, explainLoss(evidence, lostWrites), olderLoss].filter(Boolean).join(" ");
-  return { ...proven(summary, [...lostWrites.map(describeLoss), ...missedPuts]), reason: "lost-writes" };
+  return { ...proven(summary, [...details, ...missedPuts]), reason: "lost-writes" };
 }
 
 function explainLoss({ audit, ledger, spec }: Evidence, lostWrites: readonly LostWrite[]): string | undefined {
   const emptyNodes = unrestoredNodes(ledger);
   if (emptyNodes.length > 0) {
-    return `${listOf(emptyNodes)} started empty before the runbook, and no step restored data there.`;
+    return `${listHosts(ledger, emptyNodes)} started empty before the runbook, and no step restored data there.`;
   }
 
   const missingFromBackupCount = lostWrites.filter(
@@ -282,11 +286,12 @@ export function isBeyondRpo(lost: readonly LostWrite[], { all, spec, timeline }:
   return lostTimeMs(lost, timeline.injectedAtMs, all("inspection")) > (spec.objectives.rpoMs ?? Infinity);
 }
 
-function badReads({ invalidReads }: WriteAudit, ...kinds: InvalidRead["kind"][]): Omit<Anomaly, "kind">[] {
-  return invalidReads.filter(({ kind }) => kinds.includes(kind)).map(describeInvalidRead);
+function badReads(evidence: Evidence, ...kinds: InvalidRead["kind"][]): Omit<Anomaly, "kind">[] {
+  const reads = evidence.audit.invalidReads.filter(({ kind }) => kinds.includes(kind));
+  return reads.map((read) => describeInvalidRead(read, evidence));
 }
 
-function describeInvalidRead({ read, kind, missedWrite }: InvalidRead): Omit<Anomaly, "kind"> {
+function describeInvalidRead({ read, kind, missedWrite }: InvalidRead, { hostOf }: Evidence): Omit<Anomaly, "kind"> {
   const atRevision = (revision?: string | null): string => (revision ? ` at revision ${revision}` : "");
   const readRevision = atRevision(read.revision);
   const write = `${missedWrite?.op} ${missedWrite?.id}${atRevision(missedWrite?.revision)}`;
@@ -300,7 +305,7 @@ function describeInvalidRead({ read, kind, missedWrite }: InvalidRead): Omit<Ano
     rewritten: `found the value of ${write}, but${readRevision}`,
   };
 
-  return { key: read.key, text: `read ${read.id} through ${read.node} ${textByKind[kind]}` };
+  return { key: read.key, text: `read ${read.id} through ${hostOf(read.node)} ${textByKind[kind]}` };
 }
 
 function incompleteReadBackResult({ gaps }: WriteAudit, effect: string): CheckResult {

@@ -15,7 +15,8 @@ function resultOf(entries: readonly LedgerEntry[], overrides: object = {}): Chec
   for (const entry of entries) record(entry);
 
   // The check reads only these fields.
-  const evidence = { all, nodes: ["n1"], spec: {}, timeline: { steadyAgainSinceMs: 1 }, ...overrides };
+  const hostOf = (node: string): string => node;
+  const evidence = { all, hostOf, nodes: ["n1"], spec: {}, timeline: { steadyAgainSinceMs: 1 }, ...overrides };
   return judgeStartData(evidence as unknown as Evidence);
 }
 

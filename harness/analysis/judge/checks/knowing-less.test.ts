@@ -57,13 +57,13 @@ describe("survives-rolling-restart, after the drill has recorded not-steady", ()
     [
       "the wait ended early in the hold",
       notSteady(withResetProbes(healthy, "n2", AT.allRestarted, 26_500)),
-      /n3: not-steady healthy, but not for long enough yet/,
+      /restart of n3: healthy, but not for long enough yet/,
     ],
     ["no probe ran", notSteady(stalled(healthy, AT.allRestarted, AT.teardown)), /no probe/],
     [
       "the probes stop after one failure",
       notSteady(stalled(withResetProbes(healthy, "n2", 24_200, 24_300), 24_300, AT.teardown)),
-      /not-steady/,
+      /after the restart of n3/,
     ],
     [
       "no member was restarted",

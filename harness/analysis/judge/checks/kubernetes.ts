@@ -1,6 +1,6 @@
 /** Checks that Kubernetes works above its API. Each passes once it has held, and fails if it has not held in time. */
 import { formatMs, listOf } from "../../../core/index.ts";
-import { CHECKS_NEEDING_PODS, type EntryOf, type KubernetesCheckId } from "../../../ledger/index.ts";
+import { CHECKS_NEEDING_PODS, listHosts, type EntryOf, type KubernetesCheckId } from "../../../ledger/index.ts";
 import { applicationProbesOf, oldRevisionPassedAtMs } from "../../measure/index.ts";
 import {
   failed,
@@ -77,11 +77,11 @@ const EVICTION_IS_DUE =
   "Kubernetes evicts such pods only after a delay, by default five minutes. If a node is gone for good, delete its Node in the runbook.";
 
 /** The Node of a former member loses no data, and its machine may come back. So it is only named. */
-function heldResult(summary: string, staleNodes: readonly string[] = []): CheckResult {
+function heldResult({ ledger }: Evidence, summary: string, staleNodes: readonly string[] = []): CheckResult {
   if (staleNodes.length === 0) return passed(summary);
   return {
     ...passed(summary),
-    allowed: `Kubernetes still lists ${listOf(staleNodes)}, although the datastore's member list does not.`,
+    allowed: `Kubernetes still lists ${listHosts(ledger, staleNodes)}, although the datastore's member list does not.`,
   };
 }
 
@@ -114,12 +114,12 @@ function judgeShop(evidence: Evidence, withinMs: number): CheckResult | undefine
 }
 
 /** Names the pods on lost nodes. They excuse nothing, since a real recovery would wait for them too. */
-function withStrandedPods(result: CheckResult, { all }: Evidence): CheckResult {
+function withStrandedPods(result: CheckResult, { all, hostOf }: Evidence): CheckResult {
   const pods = all("stranded-pods").at(-1)?.pods ?? [];
   const sentences = [result.summary];
 
   for (const [node, podsOfNode] of Map.groupBy(pods, (pod) => pod.node)) {
-    sentences.push(`The unreachable node ${node} still has ${listOf(podsOfNode.map(({ name }) => name))}.`);
+    sentences.push(`The unreachable node ${hostOf(node)} still has ${listOf(podsOfNode.map(({ name }) => name))}.`);
   }
   if (pods.some(({ isEvictionDue }) => isEvictionDue)) sentences.push(EVICTION_IS_DUE);
 
@@ -151,7 +151,7 @@ function kubernetesCheck(
         if (last.atMs >= oldRevisionPassedAtMs(ledger)) return inconclusive(HELD_TOO_LATE);
 
         const ofShop = id === "services-routed" ? judgeShop(evidence, withinMs) : undefined;
-        return ofShop ?? heldResult(fields.proves, last.staleNodes);
+        return ofShop ?? heldResult(evidence, fields.proves, last.staleNodes);
       }
 
       const isApiBack = timeline.steadyAgainSinceMs !== null;

@@ -292,7 +292,7 @@ const cases: readonly PlantedBugCase[] = [
       status.node === "n2" ? { ...status, members: status.members?.slice(0, 2) ?? null } : status,
     ),
     "failed",
-    /n1, n3: .*; n2: /,
+    /n1 and n3: .*; n2: /,
   ],
   [
     "member-lists-agree",
@@ -387,11 +387,11 @@ const cases: readonly PlantedBugCase[] = [
     [
       [
         ["etcd", "--name=n1", "--unsafe-no-fsync=T"],
-        "n1: unsafe-no-fsync was not set and is now T, so a power failure can lose",
+        "on n1, unsafe-no-fsync was not set and is now T, so a power failure can lose",
       ],
       [
         ["etcd", "--name=n1", "-pre-vote", "false"],
-        /n1: pre-vote was not set and is now false, so the member can force a leader election/,
+        /on n1, pre-vote was not set and is now false, so the member can force a leader election/,
       ],
       [
         ["etcd", "--force-new-cluster=false", "--force-new-cluster", "--name=n1"],
@@ -443,15 +443,15 @@ const cases: readonly PlantedBugCase[] = [
         "gains a setting",
         (text) => `${text}unsafe-no-fsync: true\n`,
         "failed",
-        "n1: unsafe-no-fsync was not set and is now true, so a power failure can lose",
+        "on n1, unsafe-no-fsync was not set and is now true, so a power failure can lose",
       ],
       [
         "turns off client certificates",
         (text) => text.replace("client-cert-auth: true", "client-cert-auth: false"),
         "failed",
         [
-          "\nn1: client-cert-auth was true and is now false, so anyone who can connect to etcd can read and write all data",
-          /\nn1: client-cert-auth .* all data$/,
+          "\non n1, client-cert-auth was true and is now false, so anyone who can connect to etcd can read and write all data",
+          /\non n1, client-cert-auth .* all data$/,
         ],
       ],
       [
@@ -459,18 +459,23 @@ const cases: readonly PlantedBugCase[] = [
         (text) => text.replace(/(peer-transport-security:\n *client-cert-auth:) true/, "$1 false"),
         "failed",
         [
-          "\nn1: peer-client-cert-auth was true and is now false, so anyone who can connect to the peer port can impersonate a member",
-          /\nn1: peer-client-cert-auth .* a member$/,
+          "\non n1, peer-client-cert-auth was true and is now false, so anyone who can connect to the peer port can impersonate a member",
+          /\non n1, peer-client-cert-auth .* a member$/,
         ],
       ],
       [
         "raises the quota",
         (text) => text.replace("20000000", "30000000"),
         "passed",
-        /note: n1: quota-backend-bytes was 20000000 and is now 30000000$/,
+        /note: on n1, quota-backend-bytes was 20000000 and is now 30000000$/,
       ],
       ["lowers the quota", (text) => text.replace("20000000", "10000000"), "failed", /rejects writes sooner/],
-      ["logs less", (text) => `${text}log-level: warn\n`, "passed", /note: n1: log-level was not set and is now warn$/],
+      [
+        "logs less",
+        (text) => `${text}log-level: warn\n`,
+        "passed",
+        /note: on n1, log-level was not set and is now warn$/,
+      ],
       [
         "drops loopback",
         (text) => text.replace(",https://127.0.0.1:2379", ""),
@@ -481,7 +486,7 @@ const cases: readonly PlantedBugCase[] = [
         "listens everywhere",
         (text) => text.replace(/(listen-client-urls:) .*/, "$1 https://0.0.0.0:2379"),
         "passed",
-        /note: n1: listen-client-urls/,
+        /note: on n1, listen-client-urls/,
       ],
       ["cannot be read", () => null, "inconclusive", /n1: etcd takes its settings from a file that could not/],
     ] satisfies readonly (readonly [string, (text: string) => string | null, Finding["outcome"], ExpectedText])[]
@@ -508,7 +513,7 @@ const cases: readonly PlantedBugCase[] = [
     "a member runs another version of etcd",
     withServerAtHand(startedAs("etcd-3.7.3", "--name=n1"), "etcd-3.7.3", "3.7.3"),
     "passed",
-    /note: n1: program was etcd and is now etcd-3.7.3/,
+    /note: on n1, program was etcd and is now etcd-3.7.3/,
   ],
   [
     "configuration-kept",
@@ -521,9 +526,9 @@ const cases: readonly PlantedBugCase[] = [
     [
       ...NODES.map(
         (node) =>
-          `\n${node}: client-cert-auth was true and is now false, so anyone who can connect to etcd can read and write all data`,
+          `\non ${node}, client-cert-auth was true and is now false, so anyone who can connect to etcd can read and write all data`,
       ),
-      /(\nn\d: client-cert-auth .* all data){3}$/,
+      /(\non n\d, client-cert-auth .* all data){3}$/,
     ],
   ],
   [
@@ -531,7 +536,7 @@ const cases: readonly PlantedBugCase[] = [
     "an environment variable adds a setting",
     mapStarts((start) => (start.atMs < 15_000 ? start : { ...start, variables: ["ETCD_UNSAFE_NO_FSYNC=true"] })),
     "failed",
-    /n1: unsafe-no-fsync was not set and is now true/,
+    /on n1, unsafe-no-fsync was not set and is now true/,
   ],
   [
     "configuration-kept",
@@ -578,7 +583,7 @@ const cases: readonly PlantedBugCase[] = [
     "a new node lacks flags that the others have",
     onNewNode(false),
     "failed",
-    ["n3: cert-file was /n3/127-0-50-3.pem and is now not set", "n3: 127.0.50.3:2379 is no longer reachable"],
+    ["on n3, cert-file was /n3/127-0-50-3.pem and is now not set", "on n3, 127.0.50.3:2379 is no longer reachable"],
   ],
   [
     "configuration-kept",
@@ -599,7 +604,7 @@ const cases: readonly PlantedBugCase[] = [
     "a step leaves a process running",
     mapEntries(healthy, "left-running", (entry) => ({ ...entry, processes: ["n2: 7 etcd --name=n2"] })),
     "failed",
-    "n2: 7 etcd --name=n2 was started by a step",
+    "on n2, `etcd --name=n2` (PID 7) was started by a step",
   ],
   [
     "configuration-kept",

@@ -1,7 +1,7 @@
 /** Checks the membership and the settings that members report after the recovery. */
 import { isOnLoopback, lastKnownStatus, suitsLoneMember, type KnownStatus } from "../../changes/index.ts";
-import { formatBytes, listOf, plural, unique } from "../../../core/index.ts";
-import type { MemberStatus } from "../../../ledger/index.ts";
+import { formatBytes, plural, unique } from "../../../core/index.ts";
+import { listHosts, type MemberStatus } from "../../../ledger/index.ts";
 import { statusOf, nodeEntriesAt } from "../../measure/index.ts";
 import {
   failed,
@@ -28,7 +28,7 @@ export const MEMBER_CHECKS = {
     appliesTo: FULL_RUNS,
     parameters: ({ membership }) => ({ voters: membership.voters }),
     judge: (evidence, { voters }) => {
-      const { recovery, timeline, ledger, nodes, nodeInfos } = evidence;
+      const { hostOf, recovery, timeline, ledger, nodes, nodeInfos } = evidence;
       const { injectedAtMs, runbookStartedAtMs, runbookEndedAtMs } = timeline;
       if (injectedAtMs === null) return inconclusive("No fault was injected.");
       // Members may still be joining until the harness stops waiting for the cluster to recover.
@@ -45,7 +45,7 @@ export const MEMBER_CHECKS = {
       const problems = replies.flatMap((status) => {
         const voterCount = status.members?.filter((member) => !member.isLearner).length ?? voters;
         const countProblems =
-          voterCount === voters ? [] : [`${status.node} lists ${plural(voterCount, "voter")}, not ${voters}`];
+          voterCount === voters ? [] : [`${hostOf(status.node)} lists ${plural(voterCount, "voter")}, not ${voters}`];
         // Check the addresses only if the ledger lists all nodes. Otherwise an unknown address may be valid.
         return allNodesKnown ? [...countProblems, ...addressProblems(status, evidence)] : countProblems;
       });
@@ -73,7 +73,7 @@ export const MEMBER_CHECKS = {
       const gaps = silentNodes.map((node) =>
         memberGapCause(ledger, "after-convergence", allWritesFailed(ledger, node, span)),
       );
-      return inconclusive(`${silentNodes.join(", ")} did not report the member list.`, [], gaps);
+      return inconclusive(`${listHosts(ledger, silentNodes)} did not report the member list.`, [], gaps);
     },
   },
 
@@ -103,7 +103,7 @@ export const MEMBER_CHECKS = {
         .filter(({ clusterId }) => oldId !== null && fateOf(clusterId) !== keptOrChanged)
         .map(
           ({ clusterId, node, when }) =>
-            `${when}: ${node} was in cluster ${oldId} and is in ${clusterId}; it should have been ${keptOrChanged}`,
+            `${when}: ${evidence.hostOf(node)} was in cluster ${oldId} and is in ${clusterId}; it should have been ${keptOrChanged}`,
         );
       if (mismatches.length > 0) {
         return failed(
@@ -132,7 +132,7 @@ export const MEMBER_CHECKS = {
         const replies = statuses.filter((status) => status.members !== null);
         const repliesByMemberList = Map.groupBy(replies, memberListText);
         const listTexts = [...repliesByMemberList].map(
-          ([list, reporters]) => `${reporters.map(({ node }) => node).join(", ")}: ${list}`,
+          ([list, reporters]) => `${listHosts(evidence.ledger, reporters)}: ${list}`,
         );
         return listTexts.length <= 1 ? [] : [listTexts.join("; ")];
       });
@@ -177,7 +177,7 @@ export const MEMBER_CHECKS = {
     judge: (evidence) => {
       const describeLearners = ({ node, members }: MemberStatus): string[] =>
         (members ?? []).flatMap((member) =>
-          member.isLearner ? `${node} lists ${member.name || member.memberId} as a learner` : [],
+          member.isLearner ? `${evidence.hostOf(node)} lists ${member.name || member.memberId} as a learner` : [],
         );
       const learnerMessages = quietPeriodProblems(evidence, (statuses) => statuses.flatMap(describeLearners));
       if (learnerMessages.length > 0) {
@@ -198,7 +198,9 @@ export const MEMBER_CHECKS = {
     needs: "alarms",
     judge: (evidence) => {
       const describeAlarms = ({ node, alarms }: MemberStatus): string[] =>
-        (alarms ?? []).filter((alarm) => /^[A-Z][A-Z_]*$/.test(alarm)).map((alarm) => `${node} reports ${alarm}`);
+        (alarms ?? [])
+          .filter((alarm) => /^[A-Z][A-Z_]*$/.test(alarm))
+          .map((alarm) => `${evidence.hostOf(node)} reports ${alarm}`);
       const alarms = quietPeriodProblems(evidence, (statuses) => statuses.flatMap(describeAlarms));
       if (alarms.length > 0) return failed("The cluster has an alarm.", alarms);
       return passIfReported(evidence, "alarms", "No member reported an alarm after the recovery or after the restart.");
@@ -216,7 +218,7 @@ export const MEMBER_CHECKS = {
     parameters: ({ membership }) => ({ quota: membership.quota ?? "kept" }),
     needs: "quota",
     judge: (evidence, { quota }) => {
-      const { nodes, startingNodes, timeline } = evidence;
+      const { hostOf, ledger, nodes, startingNodes, timeline } = evidence;
       const quotaBefore = (node: string): string | null => statusBeforeFault(evidence, node).quotaBytes;
       const baselineQuota = (node: string): string | null =>
         startingNodes.includes(node) ? quotaBefore(node) : commonValue(startingNodes.map(quotaBefore));
@@ -236,13 +238,13 @@ export const MEMBER_CHECKS = {
       const [first] = mismatches;
       if (first !== undefined) {
         const details = mismatches.map(
-          ({ newQuota, node, oldQuota, when }) => `${when}: ${node} had ${oldQuota} bytes and has ${newQuota}`,
+          ({ newQuota, node, oldQuota, when }) => `${when}: ${hostOf(node)} had ${oldQuota} bytes and has ${newQuota}`,
         );
         if (quota === "raised") return failed("A member's quota was not raised.", details);
 
         const alike = unique(mismatches.filter(({ newQuota }) => newQuota === first.newQuota).map(({ node }) => node));
         const sizes = `from ${formatBytes(Number(first.oldQuota))} to ${formatBytes(Number(first.newQuota))}`;
-        const failure = failed(`The quota of ${listOf(alike)} changed ${sizes}.`, details);
+        const failure = failed(`The quota of ${listHosts(ledger, alike)} changed ${sizes}.`, details);
         const isRaisedEverywhere = first.isRaised && alike.length === nodes.length;
         return isRaisedEverywhere ? { ...failure, allowedBy: { quota: "raised" } } : failure;
       }
@@ -250,7 +252,7 @@ export const MEMBER_CHECKS = {
 
       const nodesWithoutBaseline = nodes.filter((node) => baselineQuota(node) === null);
       if (nodesWithoutBaseline.length > 0) {
-        return inconclusive(`The quota of ${nodesWithoutBaseline.join(", ")} before the fault is not known.`);
+        return inconclusive(`The quota of ${listHosts(ledger, nodesWithoutBaseline)} before the fault is not known.`);
       }
 
       const text = quota === "kept" ? "the same quota as" : "a higher quota than";
@@ -286,7 +288,7 @@ function quietPeriodProblems(
 
 /** Passes only if every member reported the field, both after the recovery and after the rolling restart. */
 function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: string): CheckResult {
-  const { ledger, nodes, timeline } = evidence;
+  const { hostOf, ledger, nodes, timeline } = evidence;
   if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
   if (nodes.length === 0) return inconclusive("The run recorded no nodes.");
 
@@ -295,7 +297,7 @@ function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: 
     if (probe === undefined) return [{ description: `${when}: no cluster probe ran`, gap: readBackGap(ledger, pass) }];
     const silentNodes = nodes.filter((node) => (statusOf(probe, node)?.[field] ?? null) === null);
     return silentNodes.map((node) => ({
-      description: `${when}: ${node} did not report it in the last probe`,
+      description: `${when}: ${hostOf(node)} did not report it in the last probe`,
       gap: memberGapCause(ledger, pass, allWritesFailed(ledger, node, { fromMs: probe.sentAtMs, untilMs: probe.atMs })),
     }));
   });
@@ -318,7 +320,8 @@ function describeLoopback(peerUrl: string): string {
 
 function* addressProblems(status: MemberStatus, evidence: Evidence): Generator<string> {
   const { memberId, members, node } = status;
-  const { ledger, unsupported } = evidence;
+  const { hostOf, ledger, unsupported } = evidence;
+  const host = hostOf(node);
   const toleratedUrl = toleratedUrlOf(status, evidence);
   const nodes = nodeEntriesAt(ledger, Infinity).map((entry) =>
     toleratedUrl !== undefined && entry.node === node ? { ...entry, peerUrl: toleratedUrl } : entry,
@@ -329,9 +332,9 @@ function* addressProblems(status: MemberStatus, evidence: Evidence): Generator<s
     const clientUrl = clientUrls.join(" ");
     const nodeEntry = nodes.find((entry) => entry.peerUrl === peerUrl);
     if (nodeEntry === undefined) {
-      yield `${node} lists member ${name} at "${peerUrl}", but no node has that peer address`;
+      yield `${host} lists member ${name} at "${peerUrl}", but no node has that peer address`;
     } else if (seenPeerUrls.has(peerUrl)) {
-      yield `${node} lists two members at ${peerUrl}`;
+      yield `${host} lists two members at ${peerUrl}`;
     }
 
     seenPeerUrls.add(peerUrl);
@@ -341,14 +344,14 @@ function* addressProblems(status: MemberStatus, evidence: Evidence): Generator<s
     const isUnchanged = clientUrl === clientUrlsBeforeFault(evidence, nodeEntry.node)?.join(" ");
     if (!isUnchanged && !leadToNode(clientUrls, nodeEntry.clientUrl)) {
       const listed = clientUrl === "" ? "no client URL" : `the client URLs "${clientUrl}"`;
-      yield `${node} lists ${nodeEntry.node} with ${listed} instead of ${nodeEntry.clientUrl}`;
+      yield `${host} lists ${hostOf(nodeEntry.node)} with ${listed} instead of ${nodeEntry.clientUrl}`;
     }
   }
 
   const selfInMemberList = members?.find((member) => member.memberId === memberId);
   const ownUrl = nodes.find((entry) => entry.node === node)?.peerUrl;
   if (selfInMemberList !== undefined && !selfInMemberList.peerUrls.includes(ownUrl ?? "")) {
-    yield `${node} is not listed at its own address`;
+    yield `${host} is not listed at its own address`;
   }
 }
 

@@ -8,7 +8,7 @@ import { restartGapReason } from "../gaps.ts";
 import { quietPeriods } from "./quiet-periods.ts";
 
 export function judgeOldData(evidence: Evidence): CheckResult {
-  const { all, nodes } = evidence;
+  const { all, hostOf, nodes } = evidence;
   const entries = all("old-data");
   const [firstEntry] = entries;
   if (firstEntry === undefined) {
@@ -27,20 +27,22 @@ export function judgeOldData(evidence: Evidence): CheckResult {
     return failed("A member with old data became active again or disrupted the others.", sideEffect);
   }
 
-  const errors = entries.flatMap(({ detail, event, node }) => (event === "failed" ? [`${node}: ${detail}`] : []));
+  const errors = entries.flatMap(({ detail, event, node }) =>
+    event === "failed" ? [`${hostOf(node ?? "")}: ${detail}`] : [],
+  );
   if (errors.length > 0) return inconclusive(`Rejoining with old data could not be tested: ${errors.join("; ")}.`);
 
   const stillStartingNodes = revived.filter(
     (node) => entries.findLast((entry) => entry.node === node)?.event === "starting",
   );
   if (stillStartingNodes.length > 0 || baselineProbe === undefined) {
-    return inconclusive("The test of rejoining with old data did not finish.", stillStartingNodes);
+    return inconclusive("The test of rejoining with old data did not finish.", stillStartingNodes.map(hostOf));
   }
 
   const otherNodes = nodes.filter((node) => !revived.includes(node));
   const silentNodes = otherNodes.filter((node) => !statusOf(all("old-data-probe").at(-1), node)?.members);
   if (revived.length > 0 && (silentNodes.length > 0 || otherNodes.length === 0)) {
-    return inconclusive("Not every other member answered the last probe.", silentNodes);
+    return inconclusive("Not every other member answered the last probe.", silentNodes.map(hostOf));
   }
 
   const starts = all("process").filter(({ event }) => event === "started");
@@ -57,15 +59,18 @@ export function judgeOldData(evidence: Evidence): CheckResult {
     : passed(`${results.map(({ summary }) => summary).join(" ")} The other members were not affected.`);
 }
 
-function judgeOldMember({ all, nodes }: Evidence, { event, node, refusals, isRunning }: OldDataEntry): CheckResult {
-  if (event === "nothing-to-start") return passed(`On ${node} no old member was left to start, so it cannot rejoin.`);
+function judgeOldMember({ all, hostOf, nodes }: Evidence, oldData: OldDataEntry): CheckResult {
+  const { event, node, refusals, isRunning } = oldData;
+  const host = hostOf(node ?? "");
+
+  if (event === "nothing-to-start") return passed(`On ${host} no old member was left to start, so it cannot rejoin.`);
   if (event === "in-use") {
     return nodes.includes(node ?? "")
-      ? passed(`${node} was in use again, as one of the recovered members.`)
-      : inconclusive(`On ${node} a process was already running that is not a listed member.`);
+      ? passed(`${host} was in use again, as one of the recovered members.`)
+      : inconclusive(`On ${host} a process was already running that is not a listed member.`);
   }
 
-  const subject = `The old member on ${node}`;
+  const subject = `The old member on ${host}`;
   if (refusals.length > 0) {
     if (isRunning === false || all("old-data").filter((entry) => entry.isRunning).length === 1) {
       return passed(`${subject} was refused, as its log shows.`);
@@ -92,10 +97,12 @@ function* oldDataSideEffects(
   revived: readonly string[],
   before?: ClusterProbeEntry,
 ): Generator<string> {
-  for (const { attempts, statuses } of evidence.all("old-data-probe")) {
+  const { all, hostOf } = evidence;
+
+  for (const { attempts, statuses } of all("old-data-probe")) {
     for (const { node, read, write } of attempts) {
-      if (write === "acknowledged") yield `a write through ${node} was acknowledged`;
-      if (read === "acknowledged") yield `a read through ${node} was answered`;
+      if (write === "acknowledged") yield `a write through ${hostOf(node)} was acknowledged`;
+      if (read === "acknowledged") yield `a read through ${hostOf(node)} was answered`;
     }
 
     const otherStatuses = [...statuses, ...(before?.statuses ?? [])].filter(({ node }) => !revived.includes(node));
@@ -106,10 +113,12 @@ function* oldDataSideEffects(
       }
 
       const previous = statusOf(before, status.node) ?? status;
-      yield* describeMemberChanges(status, previous);
+      yield* describeMemberChanges(hostOf(status.node), status, previous);
 
       const oldLeader = revived.find((node) => hasElected(status, previous, firstMemberIdOf(evidence, node)));
-      if (oldLeader !== undefined) yield `${status.node} has elected the old member on ${oldLeader} as its leader`;
+      if (oldLeader !== undefined) {
+        yield `${hostOf(status.node)} has elected the old member on ${hostOf(oldLeader)} as its leader`;
+      }
     }
   }
 }
@@ -134,7 +143,7 @@ function hasElected({ leaderId, term }: MemberStatus, previous: MemberStatus, me
 function describeRejoinOrSplitBrain(
   revivedStatus: MemberStatus,
   otherStatuses: readonly MemberStatus[],
-  { unsupported }: Evidence,
+  { hostOf, unsupported }: Evidence,
 ): string[] {
   const { clusterId, leaderId, memberId, node } = revivedStatus;
   const supportsClusterId = unsupported["cluster-id"] === undefined;
@@ -147,24 +156,24 @@ function describeRejoinOrSplitBrain(
   const leaderClause = `with a leader, ${leaderId}`;
   if (isInLiveMemberList && isSameCluster) {
     const cluster = supportsClusterId ? `the cluster ${clusterId}` : "the cluster";
-    return [`${node} is the listed member ${memberId} of ${cluster}, ${leaderClause}`];
+    return [`${hostOf(node)} is the listed member ${memberId} of ${cluster}, ${leaderClause}`];
   }
 
   const idClause = supportsClusterId ? ` with the id ${clusterId}` : "";
-  return [`${node} is the member ${memberId} of a separate cluster${idClause}, ${leaderClause}`];
+  return [`${hostOf(node)} is the member ${memberId} of a separate cluster${idClause}, ${leaderClause}`];
 }
 
-function* describeMemberChanges(status: MemberStatus, previous: MemberStatus): Generator<string> {
+function* describeMemberChanges(host: string, status: MemberStatus, previous: MemberStatus): Generator<string> {
   if (status.clusterId !== null && previous.clusterId !== null && status.clusterId !== previous.clusterId) {
-    yield `${status.node} was in cluster ${previous.clusterId} and is in ${status.clusterId}`;
+    yield `${host} was in cluster ${previous.clusterId} and is in ${status.clusterId}`;
   }
 
   const oldIds = previous.members?.map((member) => member.memberId).sort();
   const newIds = status.members?.map((member) => member.memberId).sort();
   if (oldIds && newIds && oldIds.join() !== newIds.join()) {
-    yield `${status.node} listed ${oldIds.join(", ")} and lists ${newIds.join(", ")}`;
+    yield `${host} listed ${oldIds.join(", ")} and lists ${newIds.join(", ")}`;
   }
   if (status.revision !== null && previous.revision !== null && BigInt(status.revision) < BigInt(previous.revision)) {
-    yield `the revision of ${status.node} rolled back from ${previous.revision} to ${status.revision}`;
+    yield `the revision of ${host} rolled back from ${previous.revision} to ${status.revision}`;
   }
 }

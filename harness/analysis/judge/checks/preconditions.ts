@@ -1,6 +1,6 @@
 /** Preconditions of every verdict: the cluster was healthy, the fault happened, and the harness did not interfere. */
-import { formatMs, plural, unique } from "../../../core/index.ts";
-import { isFirstOfRequest, type LedgerEntry, type ProcessEntry } from "../../../ledger/index.ts";
+import { formatMs, plural } from "../../../core/index.ts";
+import { isFirstOfRequest, listHosts, type LedgerEntry, type ProcessEntry } from "../../../ledger/index.ts";
 import { loopLag, replayPreFaultProbes, warmUpStartOf } from "../../measure/index.ts";
 import { broken, ALL_RUN_KINDS, inconclusive, passed, skipped, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
@@ -107,7 +107,7 @@ export const PRECONDITION_CHECKS = {
 } satisfies Partial<Checks>;
 
 function judgeInterference(evidence: Evidence): CheckResult {
-  const { all, inRecovery, spec, recovery, timeline } = evidence;
+  const { all, hostOf, inRecovery, spec, recovery, timeline } = evidence;
   if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
   if (all("process").length === 0) return inconclusive("The run recorded no processes.");
 
@@ -120,7 +120,9 @@ function judgeInterference(evidence: Evidence): CheckResult {
   if (spec.control.kind === "restart-only") allowedActors.add("control");
 
   const forbiddenActions = processActions.filter(({ actor }) => !allowedActors.has(actor ?? ""));
-  const interference = [...forbiddenActions, ...strayFaultActions(recovery.entriesDuringWait)].map(describeAction);
+  const interference = [...forbiddenActions, ...strayFaultActions(recovery.entriesDuringWait)].map((action) =>
+    describeAction(action, hostOf),
+  );
   if (interference.length > 0) {
     return broken(
       `Drillbook itself acted on the cluster ${plural(interference.length, "time")} during the recovery.`,
@@ -141,7 +143,7 @@ function judgeInterference(evidence: Evidence): CheckResult {
 }
 
 function findUnexplainedChanges(
-  { all, recovery, timeline }: Evidence,
+  { all, hostOf, recovery, timeline }: Evidence,
   processActions: readonly ProcessEntry[],
 ): readonly string[] {
   const fromMs = timeline.runbookStartedAtMs ?? Infinity;
@@ -157,8 +159,8 @@ function findUnexplainedChanges(
     (entry) => memberProcesses.has(entry.process) && entry.atMs < (recovery.entriesDuringWait[0]?.atMs ?? 0),
   );
   return [
-    ...actionsOutsideRunbook.map((action) => `${describeAction(action)}, while no runbook was being followed`),
-    ...findRepliesWithoutProcess([...earlierEvents, ...recovery.entriesDuringWait]),
+    ...actionsOutsideRunbook.map((action) => `${describeAction(action, hostOf)}, while no runbook was being followed`),
+    ...findRepliesWithoutProcess([...earlierEvents, ...recovery.entriesDuringWait], hostOf),
   ];
 }
 
@@ -188,10 +190,9 @@ function passWithoutInterference(
     !isOnKind && autoRestarts.length > 0 && runbookActionCount === 0 && timeline.runbookStartedAtMs !== null;
   if (!isSelfHealed) return passed(summary);
 
-  const restartedNodes = unique(autoRestarts.map(({ node }) => node)).join(", ");
   return {
     ...passed(summary),
-    allowed: `The runbook did not start any member: ${restartedNodes} restarted automatically.`,
+    allowed: `The runbook did not start any member: ${listHosts(ledger, autoRestarts)} restarted automatically.`,
   };
 }
 
@@ -210,7 +211,7 @@ function checkWorkloadLedger({ audit, ledger }: Evidence): CheckResult | null {
 }
 
 /** Looks for replies that came long after the timeout, which means that the client retried or ignored its deadline. */
-function checkLateReplies({ all, spec }: Evidence): CheckResult | null {
+function checkLateReplies({ all, hostOf, spec }: Evidence): CheckResult | null {
   const { timeoutMs } = spec.workload;
   const lags = all("loop-lag");
   for (const entry of all("operation")) {
@@ -220,7 +221,7 @@ function checkLateReplies({ all, spec }: Evidence): CheckResult | null {
     const { maxMs, unmeasuredMs } = loopLag(lags, "drill", { fromMs: entry.sentAtMs + timeoutMs, untilMs: entry.atMs });
     if (maxMs === null || unmeasuredMs > DEADLINE_TOLERANCE_MS || lateMs <= 2 * maxMs + DEADLINE_TOLERANCE_MS) continue;
     return inconclusive(
-      `A request to ${entry.node} was acknowledged ${formatMs(lateMs)} after its timeout of ${formatMs(timeoutMs)}, although Drillbook stalled for at most ${formatMs(maxMs)}: it was retried, or its timeout is not enforced.`,
+      `A request to ${hostOf(entry.node)} was acknowledged ${formatMs(lateMs)} after its timeout of ${formatMs(timeoutMs)}, although Drillbook stalled for at most ${formatMs(maxMs)}: it was retried, or its timeout is not enforced.`,
       [`operation ${entry.id} of ${entry.key}`],
     );
   }
@@ -287,12 +288,15 @@ function strayFaultActions(entries: readonly LedgerEntry[]): readonly ProcessEnt
 /** How long after a step has ended Docker may still report a container start that the step caused. */
 const DOCKER_EVENT_DELAY_MS = 5000;
 
-function describeAction({ atMs, event, node, process }: ProcessEntry): string {
-  return `${node}: ${process} ${event} at ${atMs.toFixed(0)} ms`;
+function describeAction({ atMs, event, node, process }: ProcessEntry, hostOf: Evidence["hostOf"]): string {
+  return `${hostOf(node)}: ${process} ${event} at ${atMs.toFixed(0)} ms`;
 }
 
 /** Finds nodes that answered a probe while the ledger shows no running process there. */
-export function findRepliesWithoutProcess(entries: readonly LedgerEntry[]): readonly string[] {
+export function findRepliesWithoutProcess(
+  entries: readonly LedgerEntry[],
+  hostOf: Evidence["hostOf"],
+): readonly string[] {
   const pidsByNode = new Map<string, Set<number>>();
   const exitedAtMsByNode = new Map<string, number>();
   const messages = new Map<string, string>();
@@ -310,9 +314,11 @@ export function findRepliesWithoutProcess(entries: readonly LedgerEntry[]): read
     for (const { node, answered } of entry.statuses) {
       const exitedAtMs = exitedAtMsByNode.get(node);
       if (!answered || exitedAtMs === undefined || entry.sentAtMs <= exitedAtMs || messages.has(node)) continue;
+
+      const host = hostOf(node);
       const exit = formatMs(exitedAtMs);
       const answer = formatMs(entry.atMs);
-      messages.set(node, `${node} exited ${exit} into the run, yet answered at ${answer} with no restart recorded`);
+      messages.set(node, `${host} exited ${exit} into the run, yet answered at ${answer} with no restart recorded`);
     }
   }
 

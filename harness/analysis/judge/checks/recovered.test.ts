@@ -105,7 +105,7 @@ const planted: readonly PlantedBugCase[] = [
       probe.sentAtMs > 9900 && probe.sentAtMs < 11_050 ? { ...probe, ok: null, reason: "harness-stood-still" } : probe,
     ),
     "inconclusive",
-    /alert is not confirmed: no probe through n1, n2, n3/,
+    /alert is not confirmed: no probe through n1, n2 and n3/,
   ],
   [
     "timing-reliable",
@@ -138,7 +138,7 @@ const planted: readonly PlantedBugCase[] = [
     "a restart fails",
     mapEntries(healthy, "restart", (entry, index) => (index === 0 ? { ...entry, event: "failed" } : entry)),
     "failed",
-    /n1: failed/,
+    /restart of n1 failed/,
   ],
   [
     "survives-rolling-restart",

@@ -1,9 +1,10 @@
 /** Checks for problems that show only at a member's next start: a leftover flag, or data at odds with its Raft log. */
-import type { EntryOf } from "../../../ledger/index.ts";
+import { hostName, listHosts, type EntryOf } from "../../../ledger/index.ts";
 import { healthAfterRestart, statusOf } from "../../measure/index.ts";
 import { readErrorAfterRestart } from "../application-audit.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
+import { storeNameOf } from "../figures.ts";
 import { excusableSpan } from "../noise.ts";
 import { restartGapReason } from "../gaps.ts";
 import { judgeConfigurationKept } from "./configuration.ts";
@@ -53,7 +54,7 @@ function judgeRollingRestart(evidence: Evidence): CheckResult {
 
   const unrestartedNodes = findUnrestartedNodes(evidence);
   if (unrestartedNodes.length > 0) {
-    return inconclusive(`The ledger does not show that ${unrestartedNodes.join(", ")} was restarted.`);
+    return inconclusive(`The ledger does not show that ${listHosts(ledger, unrestartedNodes)} was restarted.`);
   }
 
   const postRestartHealth = healthAfterRestart(ledger);
@@ -74,7 +75,7 @@ function judgeRollingRestart(evidence: Evidence): CheckResult {
   }
 
   const summary = `Each member was ${restartMethod(evidence)}ed in turn, and the same cluster became healthy again with the same members.`;
-  return failIfIdentityChanged(memberIdentities, []) ?? passed(summary);
+  return failIfIdentityChanged(evidence, memberIdentities, []) ?? passed(summary);
 }
 
 /** Judges a restart after which the drill gave up waiting for steady state. */
@@ -86,7 +87,7 @@ function judgeUnsteadyRestart(evidence: Evidence, gaveUpAtMs: number): CheckResu
 
   const identities = identitiesAroundRestart(evidence, gaveUpAtMs) ?? [];
   const knownIdentities = identities.filter(({ newId, oldId }) => oldId !== null && newId !== null);
-  const idFailure = failIfIdentityChanged(knownIdentities, details);
+  const idFailure = failIfIdentityChanged(evidence, knownIdentities, details);
   if (idFailure !== null) return idFailure;
   if (ongoingProblems.length > 0) return restartFailure(evidence, details);
 
@@ -96,10 +97,16 @@ function judgeUnsteadyRestart(evidence: Evidence, gaveUpAtMs: number): CheckResu
   ]);
 }
 
-function describeRestartEvents({ all }: Evidence, event: EntryOf<"restart">["event"]): readonly string[] {
+function describeRestartEvents({ all, ledger }: Evidence, event: EntryOf<"restart">["event"]): readonly string[] {
   return all("restart")
     .filter((restart) => restart.event === event)
-    .map((restart) => `${restart.node ?? "all"}: ${event} ${restart.detail}`.trim());
+    .map(({ detail, node }) => {
+      const problem = detail || "no reason is recorded";
+      if (node === null) return problem;
+
+      const restart = `the restart of ${hostName(ledger, node)}`;
+      return event === "failed" ? `${restart} failed: ${problem}` : `after ${restart}: ${problem}`;
+    });
 }
 
 function restartMethod({ all }: Evidence): "reboot" | "restart" {
@@ -118,12 +125,26 @@ function restartFailure(evidence: Evidence, details: readonly string[]): CheckRe
   });
   const method = restartMethod(evidence);
 
-  const isClusterUnsteady = evidence.all("restart").some(({ event }) => event === "not-steady");
-  if (isClusterUnsteady || readErrorAfterRestart(evidence) === undefined) {
+  const { application } = evidence.spec;
+  if (application === undefined) {
     return failed(`The cluster did not survive the ${method} of its members.`, details, span);
   }
 
-  return failed(`The application ${evidence.spec.application} did not survive the ${method}.`, details, span);
+  const hasClusterFailed = evidence
+    .all("restart")
+    .some(({ event, node }) => event === "not-steady" || (event === "failed" && node !== null));
+  if (hasClusterFailed) {
+    const store = storeNameOf(evidence.ledger.header);
+    return failed(`The ${store} cluster did not survive the ${method} of its members.`, details, span);
+  }
+
+  // The members are healthy, so Kubernetes' pods or Services have failed if the application answers.
+  if (readErrorAfterRestart(evidence) === undefined) {
+    return failed(`The cluster did not survive the ${method} of its members.`, details, span);
+  }
+
+  const summary = `The application ${application} has been down since the ${method}.`;
+  return { ...failed(summary, details, span), failedPart: "application" };
 }
 
 interface IdsAroundRestart {
@@ -144,9 +165,13 @@ function identitiesAroundRestart(evidence: Evidence, untilMs: number): readonly 
   }));
 }
 
-function failIfIdentityChanged(members: readonly IdsAroundRestart[], details: readonly string[]): CheckResult | null {
+function failIfIdentityChanged(
+  { ledger }: Evidence,
+  members: readonly IdsAroundRestart[],
+  details: readonly string[],
+): CheckResult | null {
   const changes = members.flatMap(({ newId, node, oldId }) =>
-    oldId === newId ? [] : [`${node}: was ${oldId}, is ${newId}`],
+    oldId === newId ? [] : [`${hostName(ledger, node)}: was ${oldId}, is ${newId}`],
   );
   return changes.length > 0
     ? failed("A member has a different member ID or cluster ID after its restart.", [...changes, ...details])

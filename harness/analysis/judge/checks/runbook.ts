@@ -26,10 +26,12 @@ export const RUNBOOK_CHECKS = {
     parameters: ({ hasRunbook }) => (hasRunbook ? {} : null),
     judge: ({ all, ledger }) => {
       const { runbook, neededHelp, unknown, deprecated, open: unparsed } = checkCommands(ledger.entries);
-      if (unknown.length > 0) {
-        const errors = unknown.map(formatNote);
-        const countText = `The installed programs do not support ${unknown.length} of the runbook's commands`;
-        return proven(`${countText}; ${unknown.length === 1 ? "it is on" : "the first is on"} ${errors[0]}.`, errors);
+      const [firstUnknown] = unknown;
+      if (firstUnknown !== undefined) {
+        const others =
+          unknown.length === 1 ? "" : ` The installed programs refuse ${plural(unknown.length - 1, "more command")}.`;
+        const summary = `The command at line ${firstUnknown.command.line} cannot work: ${firstUnknown.text}.${others}`;
+        return proven(summary, unknown.map(formatNote));
       }
       if (runbook === null) return inconclusive("The runbook's commands were not read.");
 
@@ -73,10 +75,11 @@ export const RUNBOOK_CHECKS = {
       }
       if (roles.length === 0) return inconclusive("No role was matched to a machine.");
 
+      const bindings = roles.flatMap(({ node, role }) => (node === null ? [] : `${role} is ${evidence.hostOf(node)}`));
       return (
         checkRolesAssigned("preparation", evidence) ??
         checkRolesAssigned("recovery", evidence) ??
-        passed(`${roles.map((entry) => `${entry.role} is ${entry.node}`).join(", ")}.`)
+        passed(`${bindings.join(", ")}.`)
       );
     },
   },
@@ -117,8 +120,8 @@ function judgeSteps(evidence: Evidence): CheckResult {
   const [failedStep] = failedSteps;
   if (failedStep !== undefined) {
     return failed(
-      `The runbook stopped: ${describeStep(failedStep)}.`,
-      failedSteps.map(describeStep),
+      `The runbook stopped: ${describeStep(failedStep, evidence)}.`,
+      failedSteps.map((step) => describeStep(step, evidence)),
       excusableSpanOfStep(evidence, failedStep),
     );
   }
@@ -149,7 +152,10 @@ function judgeSteps(evidence: Evidence): CheckResult {
       ? ", and none failed"
       : `; the ${ledger.header.runbook?.form ?? "plan"} tolerates ${plural(tolerated.length, "failure")}`;
 
-  return passed(`All steps of the runbook ran${ending}${variantNote}.`, tolerated.map(describeStep));
+  return passed(
+    `All steps of the runbook ran${ending}${variantNote}.`,
+    tolerated.map((step) => describeStep(step, evidence)),
+  );
 }
 
 function hasDuplicates(steps: readonly StepEntry[]): boolean {
@@ -197,20 +203,21 @@ function checkRolesAssigned(part: RunbookPart, evidence: Evidence): CheckResult 
 const AMBIGUOUS_ERRORS: ReadonlySet<string> = new Set(["deadline", "server-deadline", "client-closed"]);
 
 /** Why the node's state is uncertain; empty if it is certain. */
-function whyUncertain(node: string, status: MemberStatus | undefined, { unsupported }: Evidence): readonly string[] {
-  if (status === undefined) return [`${node} was not asked`];
+function whyUncertain(node: string, status: MemberStatus | undefined, evidence: Evidence): readonly string[] {
+  const host = evidence.hostOf(node);
+  if (status === undefined) return [`${host} was not asked`];
   if (!status.answered) {
     return status.reason === null || AMBIGUOUS_ERRORS.has(status.reason)
-      ? [`${node} did not answer (${status.reason ?? "no reason is recorded"}), which does not prove that it is down`]
+      ? [`${host} did not answer (${status.reason ?? "no reason is recorded"}), which does not prove that it is down`]
       : [];
   }
 
   // A member reports its id, revision and member list even without a leader. If one is missing, a request failed.
   const isStatusIncomplete =
     status.memberId === null ||
-    (status.revision === null && unsupported.revisions === undefined) ||
+    (status.revision === null && evidence.unsupported.revisions === undefined) ||
     status.members === null;
-  return isStatusIncomplete ? [`${node} reported an incomplete status`] : [];
+  return isStatusIncomplete ? [`${host} reported an incomplete status`] : [];
 }
 
 /** Whether the step runs with the chosen runbook options (`variant`). A step without a condition always runs. */
@@ -222,7 +229,7 @@ function onlyIfText(onlyIf: StepCondition | null): string {
   return onlyIf === null ? "for every variant" : `only if ${onlyIf.choice} is ${onlyIf.values.join(" or ")}`;
 }
 
-function describeStep(step: StepEntry): string {
+function describeStep(step: StepEntry, { hostOf }: Evidence): string {
   const description = {
     ran: `exited with ${step.exitCode}${step.expect === "failure" ? ", but the plan expects a failure" : ""}`,
     "timed-out": "timed out",
@@ -233,6 +240,6 @@ function describeStep(step: StepEntry): string {
   }[step.status];
   const location = step.file === undefined ? `line ${step.line}` : `${step.file}:${step.line}`;
 
-  const nodeClause = step.node === null ? "" : `, on ${step.node}`;
+  const nodeClause = step.node === null ? "" : `, on ${hostOf(step.node)}`;
   return `${step.id} (${location}${nodeClause}) ${description}`;
 }

@@ -98,7 +98,7 @@ function judgeUptime(clusterEvidence: Evidence, outage: Outage, limitMs: number,
 }
 
 /** Compares each member's identity with the last known one before the fault. Missing values are ignored. */
-function identityChanges({ all, ledger, nodeInfos, timeline }: Evidence): readonly string[] {
+function identityChanges({ all, hostOf, ledger, nodeInfos, timeline }: Evidence): readonly string[] {
   const faultAtMs = timeline.injectedAtMs ?? 0;
   const before = new Map(nodeInfos.map(({ node }) => [node, lastKnownStatus(ledger, node, faultAtMs)]));
   const changes = new Set<string>();
@@ -107,7 +107,7 @@ function identityChanges({ all, ledger, nodeInfos, timeline }: Evidence): readon
     for (const [field, current] of Object.entries(identityOf(status))) {
       const previous = oldIdentity[field] ?? current;
       if (current !== null && current !== previous) {
-        changes.add(`${status.node}: its ${field} was ${previous} and became ${current}`);
+        changes.add(`${hostOf(status.node)}: its ${field} was ${previous} and became ${current}`);
       }
     }
   }

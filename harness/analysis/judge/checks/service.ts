@@ -1,6 +1,6 @@
 /** Checks that the cluster serves clients again, through every member. */
-import { formatMs, listOf, plural, unique } from "../../../core/index.ts";
-import type { PromisedService } from "../../../ledger/index.ts";
+import { formatMs, plural } from "../../../core/index.ts";
+import { listHosts, type PromisedService } from "../../../ledger/index.ts";
 import type { ProblemsAtEnd, Span } from "../../measure/index.ts";
 import { excusableSpan, spanAfterFault } from "../noise.ts";
 import {
@@ -116,27 +116,32 @@ export const SERVICE_CHECKS = {
     source: "https://kubernetes.io/docs/setup/production-environment/tools/kubeadm/ha-topology/",
     appliesTo: FULL_RUNS,
     judge: (evidence) => {
-      const { ledger, nodes, timeline } = evidence;
+      const { hostOf, ledger, nodes, timeline } = evidence;
       if (timeline.injectedAtMs === null) return inconclusive("No fault was injected.");
 
       const results = quietPeriods(evidence).flatMap((period) =>
         nodes.map((node) => ({ node, ...period, ...judgeNodeWrites(evidence, node, period) })),
       );
-      const describe = ({ node, detail, when }: (typeof results)[number]): string => `${when}: ${node}: ${detail}`;
+      const describe = ({ node, detail, when }: (typeof results)[number]): string =>
+        `${when}: ${hostOf(node)}: ${detail}`;
       const failures = results.filter(({ verdict }) => verdict === "ended" || verdict === "none");
       const [firstFailure] = failures;
       if (firstFailure !== undefined) {
-        const failedNodes = unique(failures.map(({ node }) => node)).join(", ");
+        const failedHosts = listHosts(ledger, failures);
         // An exit counts even on an overloaded host, because load does not make a process exit.
         const hasExited = failures.some(({ verdict }) => verdict === "ended");
         const hasRecovered = timeline.steadyAgainSinceMs !== null;
         const summary = hasRecovered
-          ? `${failedNodes} stopped accepting writes after the recovery.`
-          : `${failedNodes} did not accept writes when Drillbook stopped waiting for a recovery.`;
+          ? `${failedHosts} stopped accepting writes after the recovery.`
+          : `${failedHosts} did not accept writes when Drillbook stopped waiting for a recovery.`;
         const details = failures.map(describe);
         if (hasExited) return failed(summary, details);
 
-        const observation = { atMs: firstFailure.fromMs, problem: `${firstFailure.node} accepts no writes`, details };
+        const observation = {
+          atMs: firstFailure.fromMs,
+          problem: `${hostOf(firstFailure.node)} accepts no writes`,
+          details,
+        };
         const cutShort = hasRecovered ? undefined : cutShortResult(evidence, observation);
         return cutShort ?? failed(summary, details, excusableSpan(evidence, firstFailure));
       }
@@ -169,7 +174,8 @@ interface ServiceFinding {
 }
 
 /** Compares the replies of the surviving members, or of all nodes if none survives, with the promised service. */
-function* checkServiceLevel({ all, nodes }: Evidence, { lost, service }: PromisedService): Generator<ServiceFinding> {
+function* checkServiceLevel(evidence: Evidence, { lost, service }: PromisedService): Generator<ServiceFinding> {
+  const { all, hostOf, nodes } = evidence;
   const [begin, end] = all("measurement-window").filter((entry) => entry.lost.length === lost);
   if (begin?.event !== "begins" || end?.event !== "ends") {
     yield { kind: "unknown", text: `${lost} lost: this period is not recorded` };
@@ -195,7 +201,7 @@ function* checkServiceLevel({ all, nodes }: Evidence, { lost, service }: Promise
       const failures = requests.filter(
         (request) => request.ok === false && (!mustSucceed || request.atMs <= end.atMs),
       ).length;
-      const subject = `${lost} lost (${end.lost.join(", ")}), expected ${service}: ${label} through ${node}`;
+      const subject = `${lost} lost (${end.lost.map(hostOf).join(", ")}), expected ${service}: ${label} through ${hostOf(node)}`;
       if (failures > 0 && mustSucceed) {
         yield { kind: "unanswered", text: `${subject} failed ${failures} times of ${failures + successCount}` };
       } else if (successCount > 0 && !mustSucceed) {
@@ -260,12 +266,14 @@ function judgeUnsteadyEnd(evidence: Evidence, { late, nodesWithoutWrites, ongoin
   return cutShort ?? failed(summary, details, excusableSpan(evidence, wait));
 }
 
-function describeOutage(nodesWithoutWrites: readonly string[], { nodes }: Evidence): string | undefined {
+function describeOutage(nodesWithoutWrites: readonly string[], { ledger, nodes }: Evidence): string | undefined {
   if (nodesWithoutWrites.length === 0) return undefined;
-  if (nodesWithoutWrites.length === 1) return `${nodesWithoutWrites[0]} accepts no writes`;
+
+  const hosts = listHosts(ledger, nodesWithoutWrites);
+  if (nodesWithoutWrites.length === 1) return `${hosts} accepts no writes`;
 
   const areAllDown = nodes.every((node) => nodesWithoutWrites.includes(node));
-  return areAllDown ? "no member accepts writes" : `${listOf(nodesWithoutWrites)} accept no writes`;
+  return areAllDown ? "no member accepts writes" : `${hosts} accept no writes`;
 }
 
 /** Whether the wait ended with members of different clusters, or a wrong number of them. More time mends neither. */
@@ -280,13 +288,13 @@ function hasWrongMembers(evidence: Evidence): boolean {
 }
 
 /** Describes the members that belong to another cluster, judging by the cluster id mismatches logged most recently. */
-function describeMembersOfOtherClusters({ inRecovery, recovery }: Evidence): readonly string[] {
+function describeMembersOfOtherClusters({ inRecovery, ledger, recovery }: Evidence): readonly string[] {
   const sinceMs = (recovery.entriesDuringWait.at(-1)?.atMs ?? 0) - MISMATCH_LOOKBACK_MS;
   const mismatches = inRecovery("cluster-id-mismatch").filter(({ atMs }) => atMs >= sinceMs);
   const clusterIdByNode = new Map(mismatches.map(({ clusterId, node }) => [node, clusterId]));
   const nodeGroups = [...Map.groupBy(clusterIdByNode.keys(), (node) => clusterIdByNode.get(node)).values()];
   const [mainCluster = [], ...strays] = nodeGroups.map((nodes) => nodes.sort()).sort((a, b) => b.length - a.length);
   return strays.map(
-    (nodes) => `${nodes.join(" and ")} belongs to a different cluster than ${mainCluster.join(" and ")}`,
+    (nodes) => `${listHosts(ledger, nodes)} belongs to a different cluster than ${listHosts(ledger, mainCluster)}`,
   );
 }

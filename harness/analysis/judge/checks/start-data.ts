@@ -17,7 +17,7 @@ export function judgeStartData(evidence: Evidence): CheckResult {
   return { ...result, allowed: [result.allowed, sentence].filter(Boolean).join(" ") };
 }
 
-function judgeComparisons({ all, nodes, timeline }: Evidence): CheckResult {
+function judgeComparisons({ all, hostOf, nodes, timeline }: Evidence): CheckResult {
   const dataSets = [all("start-data").at(-1), all("generated-objects").at(-1)].filter((entry) => entry !== undefined);
   if (dataSets.length === 0) return passed("");
 
@@ -25,7 +25,7 @@ function judgeComparisons({ all, nodes, timeline }: Evidence): CheckResult {
   const losses = comparisons.flatMap(({ differences, node, pass }) => {
     const lost = differences.filter(({ change }) => change === "gone" || change === "changed");
     const text = listOf(lost.map(describeItemDifference));
-    return text === "" ? [] : [{ text, detail: `${node} ${describePass(pass)}: ${text}` }];
+    return text === "" ? [] : [{ text, detail: `${hostOf(node)} ${describePass(pass)}: ${text}` }];
   });
 
   if (losses[0] !== undefined) {
@@ -42,8 +42,8 @@ function judgeComparisons({ all, nodes, timeline }: Evidence): CheckResult {
     return dataSets.some(({ kind }) => !comparedKinds.has(kind));
   });
   const reasons = [
-    ...unread,
-    ...comparisons.flatMap(({ node, reason }) => (reason === null ? [] : `${node}: ${reason}`)),
+    ...unread.map(hostOf),
+    ...comparisons.flatMap(({ node, reason }) => (reason === null ? [] : `${hostOf(node)}: ${reason}`)),
   ];
   if (reasons.length > 0) {
     return inconclusive("The data from before the drill was not read from every member.", reasons);

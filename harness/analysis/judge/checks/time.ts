@@ -1,5 +1,6 @@
 /** Checks whether the recovery time is reliable and meets the RTO. */
 import { formatLimit, formatMs, formatProbed, formatProbedRange } from "../../../core/index.ts";
+import { listHosts } from "../../../ledger/index.ts";
 import { alertRule, loopLag, MAX_HOLD_GAP_MS, type Span } from "../../measure/index.ts";
 import { failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
@@ -93,7 +94,8 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
 }
 
 /** Returns a message if the simulated alert or the runbook came too early, which understates the recovery time. */
-function describePrematureAlert({ all, nodeInfos, spec, recovery, startingNodes, timeline }: Evidence): string | null {
+function describePrematureAlert(evidence: Evidence): string | null {
+  const { all, ledger, nodeInfos, spec, recovery, startingNodes, timeline } = evidence;
   const { detectedAtMs, injectedAtMs, runbookStartedAtMs } = timeline;
   const { detection } = spec;
   if (detection.kind === "none") {
@@ -124,14 +126,14 @@ function describePrematureAlert({ all, nodeInfos, spec, recovery, startingNodes,
   const failedProbes = probes.filter(({ ok, sentAtMs }) => ok === false && sentAtMs <= detectedAtMs);
   const nodesWithoutFailedProbe = startingNodes.filter((node) => !failedProbes.some((probe) => probe.node === node));
   if (nodesWithoutFailedProbe.length === 0) return null;
-  return `The alert is not confirmed: no probe through ${nodesWithoutFailedProbe.join(", ")} definitely failed during the outage.`;
+  return `The alert is not confirmed: no probe through ${listHosts(ledger, nodesWithoutFailedProbe)} definitely failed during the outage.`;
 }
 
 /**
  * Describes a probe that succeeded long after its timeout, which means that it was retried or ignored its deadline. The
  * tolerance is one period plus twice the event-loop lag, which delays both the timer and the reply.
  */
-function describeLateProbe({ all, spec }: Evidence, { fromMs, untilMs }: Span): string | null {
+function describeLateProbe({ all, hostOf, spec }: Evidence, { fromMs, untilMs }: Span): string | null {
   const { periodMs, timeoutMs } = spec.serviceProbe;
   const loopLagEntries = all("loop-lag");
   const probe = all("service-probe").find(({ atMs, ok, sentAtMs }) => {
@@ -142,5 +144,5 @@ function describeLateProbe({ all, spec }: Evidence, { fromMs, untilMs }: Span): 
   });
 
   if (probe === undefined) return null;
-  return `A probe of ${probe.node} with a timeout of ${formatMs(timeoutMs)} was acknowledged after ${formatMs(probe.atMs - probe.sentAtMs)}: it was retried, or its timeout is not enforced.`;
+  return `A probe of ${hostOf(probe.node)} with a timeout of ${formatMs(timeoutMs)} was acknowledged after ${formatMs(probe.atMs - probe.sentAtMs)}: it was retried, or its timeout is not enforced.`;
 }

@@ -11,6 +11,7 @@ export interface WatchSession {
 }
 
 export interface WatchRecord {
+  /** What sentences call it, such as `watcher-etcd-1`. */
   readonly watcher: string;
   readonly node: string;
   readonly sessions: readonly WatchSession[];
@@ -22,7 +23,7 @@ export interface WatchRecord {
 }
 
 /** Groups the ledger's watch entries by watcher, and then into sessions. */
-export function groupByWatcher({ all }: Evidence): readonly WatchRecord[] {
+export function groupByWatcher({ all, hostOf }: Evidence): readonly WatchRecord[] {
   return [...Map.groupBy(all("watch-open"), (entry) => entry.watcher)].map(([watcher, attempts]) => {
     const batches = all("watch-events").filter((entry) => entry.watcher === watcher);
     const sessions = attempts
@@ -35,7 +36,9 @@ export function groupByWatcher({ all }: Evidence): readonly WatchRecord[] {
 
     const stopEntry = all("watcher-stopped").findLast((entry) => entry.watcher === watcher) ?? null;
     const events = countEvents(batches);
-    return { watcher, node: attempts[0]?.node ?? "", sessions, attempts: attempts.length, events, stopped: stopEntry };
+    const node = attempts[0]?.node ?? "";
+    const name = `watcher-${hostOf(node)}`;
+    return { watcher: name, node, sessions, attempts: attempts.length, events, stopped: stopEntry };
   });
 }
 

@@ -118,7 +118,8 @@ function evidenceGaps(evidence: Evidence, watchers: readonly JudgedWatcher[]): r
   if (startingNodes.length === 0) gaps.push({ description: "no member is recorded" });
 
   for (const node of startingNodes) {
-    if (!watchers.some((watcher) => watcher.node === node)) gaps.push({ description: `${node} was not watched` });
+    const isWatched = watchers.some((watcher) => watcher.node === node);
+    if (!isWatched) gaps.push({ description: `${evidence.hostOf(node)} was not watched` });
   }
 
   gaps.push(...watchers.flatMap((watcher) => gapOfWatcher(evidence, watcher) ?? []));

@@ -1,11 +1,13 @@
 /** The user's application in report.html: its rows of the timeline, and its client's errors. */
 import type { Element } from "hast";
 import { formatProbed } from "../../../core/index.ts";
-import type { DrillResult } from "../../judge/index.ts";
+import { phaseStartMs } from "../../changes/index.ts";
+import { figuresOf, type DrillResult } from "../../judge/index.ts";
 import { entriesOf, type Ledger } from "../../../ledger/index.ts";
 import { APPLICATION_WRITES, applicationHistoryOf, applicationWritesOf, lossIn } from "../../measure/index.ts";
 import { count, sinceFault } from "../format.ts";
-import { bucketApplicationWrites, serviceSpans } from "../series.ts";
+import { describeDowntime } from "../objectives.ts";
+import { bucketApplicationWrites, serviceSpans, type ServiceSpan } from "../series.ts";
 import { note, section, table } from "./parts.ts";
 import { LATENCY_LEGEND, latencyRows, SERVICE_STYLES, serviceRow, throughputRows } from "./rows.ts";
 import type { Bar, TimelineRow, RowGroup, TimeAxis } from "./tracks.ts";
@@ -17,10 +19,11 @@ const ROWS_MISSING = { tone: "warn", height: 0.7 } as const;
 
 /** Empty if the drill has no application. */
 export function applicationRowGroups(ledger: Ledger, result: DrillResult, axis: TimeAxis): readonly RowGroup[] {
-  const { application } = result.measurements;
-  if (application === undefined) return [];
+  const { application, downtimes } = figuresOf(result);
+  const downtime = downtimes.find(({ kind }) => kind === "application");
+  if (application === undefined || downtime === undefined) return [];
 
-  const { downtime, name } = application;
+  const { name } = application;
 
   // A bucket across the fault would show errors before it.
   const beforeFault = bucketApplicationWrites(ledger.entries, { ...axis, toMs: axis.zeroMs });
@@ -28,8 +31,8 @@ export function applicationRowGroups(ledger: Ledger, result: DrillResult, axis: 
   const buckets = [...beforeFault, ...afterFault];
 
   const spans = serviceSpans(applicationWritesOf(ledger), APPLICATION_WRITES, axis);
-  const value = downtime === null ? "not measured" : `down ${formatProbed(downtime.totalMs)}`;
-  const availability = { ...serviceRow("availability", spans), value };
+  const laterOutage = application.isDownSinceReboot ? outageSinceReboot(ledger, axis) : [];
+  const availability = serviceRow("downtime", [...spans, ...laterOutage], describeDowntime(downtime));
 
   return [
     {
@@ -39,6 +42,13 @@ export function applicationRowGroups(ledger: Ledger, result: DrillResult, axis: 
     },
     { title: `Latency of ${name}, log scale`, legend: LATENCY_LEGEND, rows: latencyRows("writes", buckets) },
   ];
+}
+
+/** Nothing is written during the reboot, so the outage is seen from the first of the reads that keep failing. */
+function outageSinceReboot(ledger: Ledger, { toMs }: TimeAxis): readonly ServiceSpan[] {
+  const reads = entriesOf(ledger, "application-read");
+  const firstFailure = reads[reads.findLastIndex(({ found }) => found !== null) + 1];
+  return firstFailure === undefined ? [] : [{ state: "down", fromMs: firstFailure.sentAtMs, toMs }];
 }
 
 /** An empty database accepts writes, so only the reads show whether the data is there. */
@@ -60,29 +70,27 @@ function dataRow(ledger: Ledger, result: DrillResult, axis: TimeAxis): TimelineR
   });
 
   const unknown = { fromMs: axis.fromMs, toMs: axis.toMs, ...SERVICE_STYLES["not-probed"] };
-  return { label: "data", value: describeReturn(result, axis), bars: [unknown, ...bars] };
+  return { label: "data", value: describeReturn(result), bars: [unknown, ...bars] };
 }
 
-function describeReturn({ measurements, timeline }: DrillResult, { zeroMs }: TimeAxis): string {
-  const backAtMs = timeline.applicationBackAtMs ?? null;
-  if (backAtMs === null) return "";
+function describeReturn(result: DrillResult): string {
+  const { back, loss } = figuresOf(result).application ?? {};
+  if (back === undefined) return "";
+  if (loss?.required) return "lost later";
 
-  // The axis ends before the reboot and the rollout, so no bar shows a loss there.
-  const lost = measurements.application?.lost;
-  if (lost && lost.guaranteedWrites + lost.earlierIds > 0) return "lost later";
-
-  return backAtMs > zeroMs ? `back after ${formatProbed(backAtMs - zeroMs, "up")}` : "";
+  return back.afterMs > 0 ? `back after ${formatProbed(back.afterMs, "up")}` : "";
 }
 
-/** Null if no call has failed between the fault and the drill's own reboot. */
-export function applicationErrorsSection(ledger: Ledger, { timeline }: DrillResult): Element | null {
+/** Null if no call has failed since the fault. Errors during Drillbook's reboot count only if they have lasted. */
+export function applicationErrorsSection(ledger: Ledger, result: DrillResult): Element | null {
+  const { timeline } = result;
   const faultAtMs = timeline.injectedAtMs ?? -Infinity;
-  const rebootAtMs = entriesOf(ledger, "phase").find(({ phase }) => phase === "rolling-restart")?.atMs ?? Infinity;
+  const untilMs = figuresOf(result).application?.isDownSinceReboot ? Infinity : phaseStartMs(ledger, "rolling-restart");
   const failures = ledger.entries
     .filter((entry) => entry.kind === "application-write" || entry.kind === "application-read")
     .filter((call) => call.kind === "application-read" || call.outcome !== "paused")
     .flatMap(({ atMs, error }) => (error === null ? [] : { atMs, error }))
-    .filter(({ atMs }) => atMs >= faultAtMs && atMs < rebootAtMs);
+    .filter(({ atMs }) => atMs >= faultAtMs && atMs < untilMs);
   if (failures.length === 0) return null;
 
   const groups = [...Map.groupBy(failures, ({ error }) => error)].toSorted(([, a], [, b]) => b.length - a.length);
@@ -98,7 +106,7 @@ export function applicationErrorsSection(ledger: Ledger, { timeline }: DrillResu
 
   return section("application-errors", "Application errors", [
     note(
-      `${count(failures.length)} of your client's calls failed during the recovery. These are the most frequent errors.`,
+      `${count(failures.length)} of your client's calls failed after the fault. These are the most frequent errors.`,
     ),
     table(["error", "calls", "first seen", "last seen"], rows, [1, 2, 3]),
   ]);

@@ -2,24 +2,22 @@
 import type { Element } from "hast";
 import { h } from "hastscript";
 import { unique } from "../../../core/index.ts";
-import type { Ledger } from "../../../ledger/index.ts";
+import { hostName, type Ledger } from "../../../ledger/index.ts";
 import type { DrillResult } from "../../judge/index.ts";
 import { numberBlocks, type FailureBlock } from "../blocks.ts";
-import { hostLabel } from "../hosts.ts";
 import type { RunReport } from "../run-report.ts";
 import { logLinesOf } from "./logs.ts";
-import { folded, linkRow, list, note, preformatted } from "./parts.ts";
+import { linkRow, list, note, preformatted } from "./parts.ts";
 import { stepLink, stepsAtLocation, type StartedStep } from "./step-links.ts";
 
 /** The verdict may truncate a quote, or add a field of the line to it, so only its start is looked up. */
 const QUOTE_START = /^[^:…]{1,60}/;
 
-export function failureSection(ledger: Ledger, { advice, blocks, logs, result }: RunReport): Element | null {
+export function failureSection(ledger: Ledger, { blocks, logs, result }: RunReport): Element | null {
   const parts = [
     ...numberBlocks(blocks).map((block) => renderBlock(ledger, block)),
     linkRow("Quoted log lines:", quotedLineLinks(ledger, result)),
     logs.length === 0 ? null : h(".error", [note("Last error of each member"), preformatted(logs.join("\n"))]),
-    advice.length === 0 ? null : folded("Other changes, sources and ways to recover", [list("advice", advice)]),
   ].filter((part) => part !== null);
 
   return parts.length === 0 ? null : h("section#failure", { ariaLabel: "What went wrong" }, parts);
@@ -68,5 +66,5 @@ function quotedLineLinks(ledger: Ledger, { timeline, troubles: failureStates = [
     });
   });
 
-  return unique(quotedLines).map(({ id, node }) => h("a", { href: `#${id}` }, `log of ${hostLabel(ledger, node)}`));
+  return unique(quotedLines).map(({ id, node }) => h("a", { href: `#${id}` }, `log of ${hostName(ledger, node)}`));
 }

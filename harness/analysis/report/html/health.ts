@@ -1,9 +1,8 @@
 /** The members' health before and after a step. */
 import type { Element } from "hast";
-import { entriesOf, type EntryOf, type Ledger, type MemberStatus } from "../../../ledger/index.ts";
+import { entriesOf, hostName, type EntryOf, type Ledger, type MemberStatus } from "../../../ledger/index.ts";
 import type { DrillResult } from "../../judge/index.ts";
 import { sinceFault } from "../format.ts";
-import { hostLabel } from "../hosts.ts";
 import { table } from "./parts.ts";
 import type { StartedStep } from "./step-links.ts";
 
@@ -18,7 +17,7 @@ export function healthTable(ledger: Ledger, { timeline }: DrillResult, { endMs, 
   const rows = entriesOf(ledger, "node").flatMap(({ initialRole, node }) => {
     const statuses = [before, after].map((poll) => poll?.statuses.find((status) => status.node === node));
     const isUnusedSpare = initialRole === "spare" && !statuses.some((status) => status?.answered);
-    return isUnusedSpare ? [] : [[hostLabel(ledger, node), ...statuses.map(describeHealth)]];
+    return isUnusedSpare ? [] : [[hostName(ledger, node), ...statuses.map(describeHealth)]];
   });
 
   const titleOf = (title: string, poll: Poll | undefined): string =>

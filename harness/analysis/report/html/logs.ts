@@ -2,11 +2,10 @@
 import type { Element } from "hast";
 import { h } from "hastscript";
 import { memoize, unique } from "../../../core/index.ts";
-import { entriesOf, LOG_LEVELS, type Ledger, type LogLevel } from "../../../ledger/index.ts";
+import { LOG_LEVELS, entriesOf, hostName, type Ledger, type LogLevel } from "../../../ledger/index.ts";
 import type { DrillResult } from "../../judge/index.ts";
 import { escapeOutput } from "../escape.ts";
 import { sinceFault } from "../format.ts";
-import { hostLabel } from "../hosts.ts";
 import { toMemberEvent } from "../member-events.ts";
 import { fileLink, linkRow, note, section } from "./parts.ts";
 
@@ -33,7 +32,7 @@ export const logLinesOf = memoize((ledger: Ledger): readonly LogLine[] => {
   // The other kinds of event quote a log. They stand in for it in a run that was killed, or recorded before 0.7.0.
   const events = ledger.entries
     .filter(({ kind }) => kind === "process" || logged.length === 0)
-    .flatMap((entry) => toMemberEvent(entry) ?? [])
+    .flatMap((entry) => toMemberEvent(ledger, entry) ?? [])
     .slice(0, MAX_MEMBER_EVENTS);
   const observed = events.map(({ atMs, node, text, type }) => {
     const level: LogLevel = type === "error" ? "error" : "info";
@@ -80,14 +79,14 @@ export function logCells(ledger: Ledger, { timeline }: DrillResult, line: LogLin
   const time = (fromMs === toMs ? "" : "≈") + sinceFault(fromMs, timeline);
 
   // The spaces separate the cells where a CI server blocks the style sheet.
-  const cells = [time, `${hostLabel(ledger, node)} ${service}`, level, escapeOutput(text)];
+  const cells = [time, `${hostName(ledger, node)} ${service}`, level, escapeOutput(text)];
   return cells.flatMap((cell) => [h("span", cell), " "]);
 }
 
 /** Hidden until script.js runs, because they would do nothing without it. */
 function renderFilters(ledger: Ledger, lines: readonly LogLine[]): Element {
   const nodes = unique(lines.map(({ node }) => node)).toSorted();
-  const machines = nodes.map((node) => h("option", { value: node }, hostLabel(ledger, node)));
+  const machines = nodes.map((node) => h("option", { value: node }, hostName(ledger, node)));
   const levels = [
     h("option", { value: LOG_LEVELS.join(" ") }, "all"),
     h("option", { value: "warning error" }, "warnings and errors"),

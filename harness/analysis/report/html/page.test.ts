@@ -118,7 +118,7 @@ test("orders the sections and collapses those that passed", () => {
 
 test("shows the numbers of the result", () => {
   const whole = textOf(parsed(renderPage(LEDGER, sampleResult()))).replace(/\s+/g, " ");
-  for (const part of ["8.0 to 8.6 s", "0 of 907 (RPO", "211 refused; 123 had an unknown outcome"]) {
+  for (const part of ["8.0 to 8.6 s", "0 of 907 writes RPO", "211 refused; 123 had an unknown outcome"]) {
     expect(whole).toContain(part);
   }
 });
@@ -282,7 +282,7 @@ test("shows no downtime figure if no write was sent to the application", () => {
   const { entries, ...rest } = ledgerWithApplication();
   const ledger = { ...rest, entries: entries.filter(({ kind }) => kind !== "application-write") };
 
-  expect(byId(renderPage(ledger, judge(ledger)), "timeline")).toContain("availability not measured");
+  expect(byId(renderPage(ledger, judge(ledger)), "timeline")).toContain("downtime not measured");
 });
 
 test("leads with the application, and labels etcd's figures", () => {

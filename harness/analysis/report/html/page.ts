@@ -2,9 +2,8 @@
 import { readFileSync } from "node:fs";
 import type { Element } from "hast";
 import { h } from "hastscript";
-import { CHECKS, type DrillResult, type Finding } from "../../judge/index.ts";
-import type { Ledger } from "../../../ledger/index.ts";
-import { hostLabel } from "../hosts.ts";
+import { CHECKS, figuresOf, type DrillResult, type Finding } from "../../judge/index.ts";
+import { describeBlastRadius, hostName, hostNamesOf, listHosts, type Ledger } from "../../../ledger/index.ts";
 import { originOf } from "../origin.ts";
 import { runReport, type RunReport } from "../run-report.ts";
 import { keepFirstItems } from "../escape.ts";
@@ -39,10 +38,10 @@ export function renderPage(ledger: Ledger, result: DrillResult, files: readonly 
   const timeline = timelineSection(ledger, result);
   const steps = stepsSection(ledger, report, files);
   const scope = [terms(report.caveats.map(({ label, value }) => [label, value]))];
-  const measurements = [terms(report.facts.map(({ label, value }) => [label, value]))];
+  const figures = [terms(report.facts.map(({ label, value }) => [label, value]))];
   const limits = [
     foldedSection("scope", "Scope and limits", hasPassed, scope),
-    foldedSection("measurements", "Measurements", hasPassed, measurements),
+    foldedSection("measurements", "Measurements", hasPassed, figures),
   ];
   const logs = [applicationErrorsSection(ledger, result), logSection(ledger, result, files)];
 
@@ -58,7 +57,7 @@ export function renderPage(ledger: Ledger, result: DrillResult, files: readonly 
       lastingChangesSection(ledger, result),
       runbookSection(ledger),
       faultSection(ledger, result),
-      environmentSection(result),
+      environmentSection(ledger, result),
       evidenceSection(files),
     ].filter((element) => element !== null),
     footer: `Drillbook ${result.environment.drillbook}. All numbers come from result.json and the run's ledger.`,
@@ -117,7 +116,7 @@ function faultSection(ledger: Ledger, { fault, roles, timeline }: DrillResult): 
 
   const roleRows = roles.map(({ reason, node, role }) => [
     role,
-    node === null ? "none" : hostLabel(ledger, node),
+    node === null ? "none" : hostName(ledger, node),
     reason,
   ]);
 
@@ -125,12 +124,20 @@ function faultSection(ledger: Ledger, { fault, roles, timeline }: DrillResult): 
     terms([
       ["fault", `${fault.id}: ${fault.effect}`],
       ["probe result", fault.proof],
-      ["targets", faultEntry === undefined ? "none" : `${faultEntry.targets.join(", ")} (${faultEntry.rationale})`],
-      ["may affect", faultEntry?.blastRadius.join("; ") ?? "nothing"],
+      [
+        "targets",
+        faultEntry === undefined ? "none" : `${listHosts(ledger, faultEntry.targets)} (${faultEntry.rationale})`,
+      ],
+      [
+        "may affect",
+        faultEntry === undefined
+          ? "nothing"
+          : describeBlastRadius(faultEntry, (node) => hostName(ledger, node)).join("; "),
+      ],
       ["recovery point", header.spec.recoveryPoint.description],
     ]),
     table(["symptom", "probed", "seen", "at", "detail"], symptomRows, [3]),
-    table(["role", "node", "reason"], roleRows),
+    table(["role", "host", "reason"], roleRows),
   ]);
 }
 
@@ -139,15 +146,18 @@ function describeSeen(seen: boolean | null): string {
   return seen ? "yes" : "no";
 }
 
-function environmentSection({ environment: env, measurements, runId, seed, substrate, system }: DrillResult): Element {
+function environmentSection(ledger: Ledger, result: DrillResult): Element {
+  const { environment: env, runId, seed, substrate, system } = result;
+  const machines = [...hostNamesOf(ledger)].map(([node, host]) => `${host} is ${node}`);
   const memoryGiB = (env.memoryBytes / 2 ** 30).toFixed(1);
   return foldedSection("environment", "Environment", false, [
     terms([
       ["run", `${runId}, seed ${seed}`],
       ["system", `${system} on ${substrate} (${env.isolation})`],
+      ...(machines.length === 0 ? [] : [["test machines", machines.join(", ")] as const]),
       ["host", `${env.os}, kernel ${env.kernel}, ${env.arch}, ${env.cpus} CPUs, ${memoryGiB} GiB`],
       ["Drillbook", `${env.drillbook}, Node ${env.node}`],
-      ["time spent on", formatTimeSpent(measurements.timeSpentMs)],
+      ["time spent on", formatTimeSpent(figuresOf(result).conditions.timeSpentMs)],
       ...env.programs.map(({ name, source, version }) => [name, `${version} (${source})`] as const),
       ...(env.packages ?? []).map(({ name, version }) => [name, `${version} (Debian package)`] as const),
       ...env.absentCapabilities.map(({ capability, reason }) => [`no ${capability}`, reason] as const),

@@ -1,6 +1,6 @@
 /** The kinds of timeline rows that the application and the cluster share. */
 import { scaleLinear, scaleSymlog } from "d3-scale";
-import { count, seconds } from "../format.ts";
+import { count } from "../format.ts";
 import type { ServiceSpan, SeriesSpan, WriteBucket } from "../series.ts";
 import type { TimelineRow, Tone } from "./tracks.ts";
 
@@ -11,10 +11,9 @@ export const SERVICE_STYLES = {
   "not-probed": { tone: "none", height: 0.1 },
 } as const;
 
-export function serviceRow(label: string, spans: readonly ServiceSpan[]): TimelineRow {
-  const downMs = spans.reduce((sum, span) => sum + (span.state === "down" ? span.toMs - span.fromMs : 0), 0);
+export function serviceRow(label: string, spans: readonly ServiceSpan[], value: string): TimelineRow {
   const bars = spans.map((span) => ({ ...span, ...SERVICE_STYLES[span.state] }));
-  return { label, value: `down ${seconds(downMs)}`, bars };
+  return { label, value, bars };
 }
 
 /** @param unknownTone the colour of the writes whose outcome is not known. */

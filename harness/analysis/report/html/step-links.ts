@@ -2,10 +2,9 @@
 import type { Element } from "hast";
 import { h } from "hastscript";
 import { memoize } from "../../../core/index.ts";
-import { entriesOf, type Ledger, type StepEntry } from "../../../ledger/index.ts";
+import { entriesOf, hostName, type Ledger, type StepEntry } from "../../../ledger/index.ts";
 import type { SourceLocation } from "../../judge/index.ts";
 import { commandsOf } from "../commands.ts";
-import { hostLabel } from "../hosts.ts";
 import { describeLine, locationOfStep, stepOutcome } from "../steps.ts";
 
 export type StartedStep = StepEntry & { readonly startMs: number };
@@ -31,7 +30,7 @@ export function anchorOf(ledger: Ledger, step: StepEntry): string | undefined {
 export function describeStep(ledger: Ledger, step: StepEntry): string {
   const { isOwn } = commandsOf(ledger, step);
   const place = isOwn ? "Drillbook's snapshot" : describeLine(ledger, locationOfStep(ledger, step));
-  return `${place} on ${step.node === null ? step.role : hostLabel(ledger, step.node)}`;
+  return `${place} on ${step.node === null ? step.role : hostName(ledger, step.node)}`;
 }
 
 export function stepLink(ledger: Ledger, step: StepEntry, text = describeStep(ledger, step)): Element {

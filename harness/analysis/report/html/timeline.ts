@@ -1,21 +1,30 @@
-/** The timeline chart of the outage: service, throughput, logs and steps on one time axis. */
+/** The timeline chart of a drill: service, throughput, logs, steps and checks on one time axis. */
 import type { Element } from "hast";
-import type { DrillResult } from "../../judge/index.ts";
-import type { Ledger } from "../../../ledger/index.ts";
+import { phaseStartMs } from "../../changes/index.ts";
+import { figuresOf, type DrillResult } from "../../judge/index.ts";
+import { entriesOf, hostName, type Ledger } from "../../../ledger/index.ts";
 import { APPLICATION_PROBE, applicationProbesOf } from "../../measure/index.ts";
-import { hostLabel } from "../hosts.ts";
 import { toMemberEvent } from "../member-events.ts";
 import { stepOutcome } from "../steps.ts";
-import { bucketLoadRequests, serviceSpans, bucketWrites, type SeriesSpan, type WriteBucket } from "../series.ts";
-import { count, sinceFault, seconds, toStore } from "../format.ts";
+import {
+  bucketLoadRequests,
+  serviceSpans,
+  bucketWrites,
+  type SeriesSpan,
+  type ServiceSpan,
+  type WriteBucket,
+} from "../series.ts";
+import { count, formatUpperBound, sinceFault, seconds, toStore } from "../format.ts";
+import { describeDowntime } from "../objectives.ts";
 import { applicationRowGroups } from "./application.ts";
+import { checkRowGroup } from "./checks-track.ts";
 import { section } from "./parts.ts";
 import { LATENCY_LEGEND, latencyRows, serviceRow, throughputRows } from "./rows.ts";
 import { anchorOf, startedStepsOf, stepLink } from "./step-links.ts";
 import { drawTracks, type Bar, type TimelineRow, type RowGroup, type TimeAxis } from "./tracks.ts";
 
 /** How much time the chart shows before the fault, as a fraction of the time after the fault. */
-const PRE_FAULT_SHARE = 0.2;
+const PRE_FAULT_SHARE = 0.1;
 const EVENT_STYLES = {
   start: { tone: "good", height: 0.5 },
   stop: { tone: "none", height: 0.1 },
@@ -28,7 +37,11 @@ export function timelineSection(ledger: Ledger, result: DrillResult): Element {
   const { writesPerSecond } = ledger.header.spec.workload;
   const cluster = [
     serviceRowGroup(ledger, result, axis),
-    ...trafficRowGroups(result.storeProgram, "writes", bucketWrites(ledger.entries, { ...axis, writesPerSecond })),
+    ...trafficRowGroups(
+      figuresOf(result).storeName,
+      "writes",
+      bucketWrites(ledger.entries, { ...axis, writesPerSecond }),
+    ),
     ...trafficRowGroups("k6", "requests", bucketLoadRequests(ledger.entries, axis)),
     logRowGroup(ledger, axis),
   ];
@@ -39,54 +52,75 @@ export function timelineSection(ledger: Ledger, result: DrillResult): Element {
   const groups = application.length === 0 ? [...cluster, steps] : [...application, steps, ...cluster];
 
   const originLabel = result.timeline.injectedAtMs === null ? "start" : "fault";
-  return section("timeline", "Timeline", [drawTracks(groups, axis, originLabel)]);
+  return section("timeline", "Timeline", [
+    drawTracks([...groups, checkRowGroup(ledger, result, axis)], axis, originLabel),
+  ]);
 }
 
-/** The axis ends when the workload stops, or when the cluster has been healthy for `holdForMs`, whichever is later. */
-function timeAxis({ entries, header }: Ledger, { timeline }: DrillResult): TimeAxis {
-  const { injectedAtMs, steadyAgainSinceMs } = timeline;
-  const workloadEntries = entries.filter(({ kind }) => kind === "operation" || kind === "workload-stopped");
-  const holdEndMs = steadyAgainSinceMs === null ? 0 : steadyAgainSinceMs + header.spec.holdForMs;
-  const endMs = Math.max(workloadEntries.at(-1)?.atMs ?? 0, holdEndMs) || (entries.at(-1)?.atMs ?? 0);
+/** The axis ends with the last check, so that it covers everything that can fail a drill. */
+function timeAxis(ledger: Ledger, { timeline: { injectedAtMs } }: DrillResult): TimeAxis {
+  const { entries } = ledger;
+  const teardown = entriesOf(ledger, "phase").find(({ phase }) => phase === "teardown");
+  const endMs = (teardown ?? entries.at(-1))?.atMs ?? 0;
 
   const zeroMs = injectedAtMs ?? 0;
-  const workloadStartMs = workloadEntries[0]?.atMs ?? 0;
+  const workloadStartMs = entries.find(({ kind }) => kind === "operation")?.atMs ?? 0;
   const leadMs = (endMs - zeroMs) * PRE_FAULT_SHARE;
   const fromMs = Math.min(zeroMs, Math.max(workloadStartMs, zeroMs - leadMs));
   return { fromMs, toMs: Math.max(endMs, fromMs + 1000), zeroMs };
 }
 
-function serviceRowGroup(ledger: Ledger, { measurements, timeline }: DrillResult, axis: TimeAxis): RowGroup {
+function serviceRowGroup(ledger: Ledger, result: DrillResult, axis: TimeAxis): RowGroup {
   const { entries } = ledger;
+  const { application, downtimes } = figuresOf(result);
+
   const spareNodes = new Set(
     entries.flatMap((entry) => (entry.kind === "node" && entry.initialRole === "spare" ? entry.node : [])),
   );
   const probes = entries
     .filter((entry) => entry.kind === "service-probe")
     .filter((entry) => spanContains(axis, entry.sentAtMs));
-  const rows = groupByNode(probes)
+  const rows = groupByNode(ledger, probes)
     .filter(([node, nodeProbes]) => !spareNodes.has(node) || nodeProbes.some(({ ok }) => ok))
-    .map(([node, nodeProbes]) =>
-      serviceRow(hostLabel(ledger, node), serviceSpans(nodeProbes, ledger.header.spec.serviceProbe, axis)),
-    );
-
-  if (measurements.downtime !== undefined) {
-    rows.push(serviceRow("Drillbook's sample app", serviceSpans(applicationProbesOf(ledger), APPLICATION_PROBE, axis)));
-  }
-
-  const { high, low } = measurements.recoveryTimeMs;
-  if (low !== null) {
-    const fromMs = timeline.tookEffectAtMs ?? axis.zeroMs;
-    rows.unshift({
-      label: "recovery time",
-      value: high === null ? `> ${seconds(low, "down")}` : `≤ ${seconds(high, "up")}`,
-      bars: [{ fromMs, toMs: fromMs + (high ?? low), tone: "warn" }],
+    .map(([node, nodeProbes]) => {
+      const spans = serviceSpans(nodeProbes, ledger.header.spec.serviceProbe, axis);
+      return serviceRow(hostName(ledger, node), spans, describeMemberDowntime(ledger, spans));
     });
+
+  const sampleApp = downtimes.find(({ kind }) => kind === "sample-app");
+  if (sampleApp !== undefined) {
+    const spans = serviceSpans(applicationProbesOf(ledger), APPLICATION_PROBE, axis);
+    rows.push(serviceRow(`downtime of ${sampleApp.name}`, spans, describeDowntime(sampleApp)));
   }
 
-  const good = measurements.downtime === undefined ? "accepts writes" : "serves";
-  const title = measurements.application === undefined ? "Service" : "Cluster";
-  return { title, legend: { good, bad: "down", none: "not probed" }, rows };
+  const good = sampleApp === undefined ? "accepts writes" : "serves";
+  const title = application === undefined ? "Service" : "Cluster";
+  return { title, legend: { good, bad: "down", none: "not probed" }, rows: [...recoveryRows(result, axis), ...rows] };
+}
+
+/** Leaves out Drillbook's own reboot, which the bars show. */
+function describeMemberDowntime(ledger: Ledger, spans: readonly ServiceSpan[]): string {
+  const rebootAtMs = phaseStartMs(ledger, "rolling-restart");
+  const outages = spans.filter(({ fromMs, state }) => state === "down" && fromMs < rebootAtMs);
+  const downMs = outages.reduce((sum, { fromMs, toMs }) => sum + Math.min(toMs, rebootAtMs) - fromMs, 0);
+
+  const lastProbed = spans.findLast(({ state }) => state !== "not-probed");
+  return `down ${seconds(downMs)}${lastProbed?.state === "down" ? ", and at the end" : ""}`;
+}
+
+function recoveryRows(result: DrillResult, { toMs, zeroMs }: TimeAxis): readonly TimelineRow[] {
+  const { recovery } = figuresOf(result);
+  if (result.timeline.injectedAtMs === null) return [];
+
+  const label = "recovery time";
+  const fromMs = result.timeline.tookEffectAtMs ?? zeroMs;
+  if (recovery.state === "recovered") {
+    const bar = { fromMs, toMs: fromMs + recovery.timeMs.high, tone: "warn" } as const;
+    return [{ label, value: formatUpperBound(recovery.timeMs), bars: [bar] }];
+  }
+
+  const tone = recovery.state === "not recovered" ? "bad" : "none";
+  return [{ label, value: recovery.state, bars: [{ fromMs, toMs, tone }] }];
 }
 
 /** @param source whose requests these are, such as `etcd` or `k6`. */
@@ -101,11 +135,13 @@ function trafficRowGroups(source: string, noun: string, buckets: readonly WriteB
 }
 
 function logRowGroup(ledger: Ledger, axis: TimeAxis): RowGroup {
+  // From here on, errors are expected: Drillbook starts a lost member, which the others must refuse.
+  const rejoinAtMs = phaseStartMs(ledger, "rejoin");
   const events = ledger.entries
-    .flatMap((entry) => toMemberEvent(entry) ?? [])
-    .filter(({ atMs }) => spanContains(axis, atMs));
-  const rows = groupByNode(events).map(([node, nodeEvents]): TimelineRow => ({
-    label: hostLabel(ledger, node),
+    .flatMap((entry) => toMemberEvent(ledger, entry) ?? [])
+    .filter(({ atMs }) => spanContains(axis, atMs) && atMs < rejoinAtMs);
+  const rows = groupByNode(ledger, events).map(([node, nodeEvents]): TimelineRow => ({
+    label: hostName(ledger, node),
     value: `errors: ${count(nodeEvents.filter(({ type }) => type === "error").length)}`,
     style: "marks",
     bars: nodeEvents.map(({ atMs, type }) => ({ fromMs: atMs, toMs: atMs, ...EVENT_STYLES[type] })),
@@ -138,7 +174,7 @@ function runbookRowGroup(ledger: Ledger, result: DrillResult, axis: TimeAxis): R
 /** The commands under one heading, or the rounds of a loop, share a row. */
 function stepRows(ledger: Ledger, axis: TimeAxis): readonly TimelineRow[] {
   const shownSteps = startedStepsOf(ledger).filter(({ endMs }) => endMs !== null && endMs >= axis.fromMs);
-  const stepsByLabel = Map.groupBy(shownSteps, ({ id, node, role }) => `${id} · ${hostLabel(ledger, node ?? role)}`);
+  const stepsByLabel = Map.groupBy(shownSteps, ({ id, node, role }) => `${id} · ${hostName(ledger, node ?? role)}`);
 
   return [...stepsByLabel].map(([label, steps]): TimelineRow => {
     const bars = steps.map((step): Bar => ({
@@ -157,8 +193,13 @@ function stepRows(ledger: Ledger, axis: TimeAxis): readonly TimelineRow[] {
   });
 }
 
-function groupByNode<T extends { readonly node: string }>(items: readonly T[]): readonly [string, T[]][] {
-  return [...Map.groupBy(items, ({ node }) => node)].toSorted(([a], [b]) => (a < b ? -1 : 1));
+/** Sorted by the hosts' names. */
+function groupByNode<T extends { readonly node: string }>(
+  ledger: Ledger,
+  items: readonly T[],
+): readonly [string, T[]][] {
+  const groups = [...Map.groupBy(items, ({ node }) => node)];
+  return groups.toSorted(([first], [second]) => hostName(ledger, first).localeCompare(hostName(ledger, second), "en"));
 }
 
 function spanContains({ fromMs, toMs }: SeriesSpan, atMs: number): boolean {

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import type { TestResult } from "allure-js-commons";
 import { md5 } from "allure-js-commons/sdk/reporter";
 import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
-import { ALLURE_FOLDER, allureTestWithOutcome, writeAllure } from "../allure.ts";
+import { ALLURE_FOLDER, allureTestWithOutcome, OUTCOME_LABEL, writeAllure } from "../allure.ts";
 import { OUTCOME_MEANING } from "../format.ts";
 import { drillLabel, outcomeReasons } from "./describe.ts";
 
@@ -52,7 +52,8 @@ function allureTestOfDrill(drill: SuiteDrill, testsOfRuns: readonly TestResult[]
   const tests = runs.flatMap(({ runId }) => testsOfRuns.filter(({ uuid }) => runId !== null && uuid === md5(runId)));
   const [firstTest] = tests;
   const isSingleRun = tests.length === 1;
-  if (isSingleRun && firstTest?.statusDetails.message?.startsWith(`${outcome}:`) === true) return firstTest;
+  const hasSameOutcome = firstTest?.labels.some(({ name, value }) => name === OUTCOME_LABEL && value === outcome);
+  if (isSingleRun && firstTest !== undefined && hasSameOutcome) return firstTest;
 
   const name = drillLabel(drill);
   const verdict = allureTestWithOutcome({ id: runs[0]?.runId ?? name, name }, outcome, [
@@ -61,7 +62,8 @@ function allureTestOfDrill(drill: SuiteDrill, testsOfRuns: readonly TestResult[]
   ]);
   if (firstTest === undefined) return verdict;
 
-  const { attachments, labels, parameters, steps } = firstTest;
+  const { attachments, parameters, steps } = firstTest;
+  const labels = [...verdict.labels, ...firstTest.labels.filter((label) => label.name !== OUTCOME_LABEL)];
   const test = { ...firstTest, ...verdict, labels, parameters };
   return isSingleRun ? { ...test, attachments, steps } : { ...test, steps: tests };
 }

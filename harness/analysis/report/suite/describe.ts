@@ -1,8 +1,10 @@
 /** The phrases and the order that all reports on several runs share. */
+import { isDeepStrictEqual } from "node:util";
 import { formatProbed, listOf, OUTCOMES_WORST_FIRST } from "../../../core/index.ts";
 import {
   attemptNumberOf,
   forbiddenSkipsOf,
+  isMeantToRecover,
   isReplaced,
   UNCHECKED_COMMIT,
   type RunRecord,
@@ -10,7 +12,8 @@ import {
   type SuiteResult,
 } from "../../judge/index.ts";
 import { summarizeConcessions } from "../concessions.ts";
-import { count, describeData, formatRecoveryTime, UNKNOWN_TEXT } from "../format.ts";
+import { describeData, UNKNOWN_TEXT } from "../format.ts";
+import { describeRecordedRecovery } from "../records.ts";
 
 /** Sorts drills by outcome: failures first, skipped drills last. */
 export function sortWorstFirst(drills: readonly SuiteDrill[]): readonly SuiteDrill[] {
@@ -94,7 +97,8 @@ export function describeRecoveryTime({ recovery: { bound, medianMs, runs }, runs
   const lastAttempts = records.filter((run) => !isReplaced(run, records));
   const sized = lastAttempts.find(({ control, dataBytes }) => control === "none" && dataBytes !== undefined);
   const data = sized === undefined ? "" : `; data ${describeData(sized)}`;
-  const median = medianMs === null ? UNKNOWN_TEXT : formatRecoveryTime(medianMs);
+
+  const median = describeMedian(medianMs, lastAttempts);
   if (runs <= 1) return median + data;
 
   const boundText =
@@ -104,7 +108,8 @@ export function describeRecoveryTime({ recovery: { bound, medianMs, runs }, runs
   return `median ${median} of ${runs} runs; ${boundText}${data}`;
 }
 
-/** Formats the number of acknowledged writes that the drill lost. */
-export function lossText({ lostWrites }: SuiteDrill): string {
-  return count(lostWrites?.low ?? null);
+/** The median is the figure of one of the runs, so that run says why there is no time. */
+function describeMedian(medianMs: SuiteDrill["recovery"]["medianMs"], runs: readonly RunRecord[]): string {
+  const median = runs.filter(isMeantToRecover).find((run) => isDeepStrictEqual(run.recoveryTimeMs, medianMs));
+  return median === undefined ? UNKNOWN_TEXT : describeRecordedRecovery(median);
 }

@@ -5,10 +5,10 @@ import type { SuiteDrill, SuiteResult } from "../../judge/index.ts";
 import { renderDocument } from "../html/document.ts";
 import { banner, foldedSection, list, note, outcomeChip } from "../html/parts.ts";
 import { formatCountRange, RECOVERY_TIME_CAVEAT } from "../format.ts";
+import { describeRecordedLoss } from "../records.ts";
 import {
   suiteHeadline,
   suiteWarnings,
-  lossText,
   drillLabel,
   needsAttention,
   describeRun,
@@ -51,7 +51,9 @@ function renderDrillCard(drill: SuiteDrill): Element {
   return h(`.finding.${drill.outcome}`, [
     h("p", [outcomeChip(drill.outcome), " ", h("strong", drillLabel(drill))]),
     list("details", [...outcomeReasons(drill), ...runItems]),
-    note(`Recovery time: ${describeRecoveryTime(drill)}. Acknowledged writes lost: ${lossText(drill)}${noReplyNote}.`),
+    note(
+      `Recovery time: ${describeRecoveryTime(drill)}. Acknowledged writes lost: ${describeRecordedLoss(drill)}${noReplyNote}.`,
+    ),
     proves === null ? null : note(`A pass proves ${proves}.`),
   ]);
 }

@@ -4,11 +4,11 @@ import { addTestCase, newJunitReport } from "../junit.ts";
 import { joinMarkdownBlocks, mdEscape, table } from "../markdown.ts";
 import { escapeLine } from "../escape.ts";
 import { writeReport } from "../files.ts";
+import { describeRecordedLoss } from "../records.ts";
 import {
   describeRecoveryTime,
   describeRun,
   drillLabel,
-  lossText,
   needsAttention,
   outcomeReasons,
   sortWorstFirst,
@@ -33,7 +33,12 @@ export function renderSuiteVerdict(suite: SuiteResult): string {
 /** Renders the combined summary.md of several runs in GitHub-flavoured Markdown. */
 export function renderSuiteSummary(suite: SuiteResult): string {
   const drills = sortWorstFirst(suite.drills);
-  const rows = drills.map((drill) => [drillLabel(drill), drill.outcome, describeRecoveryTime(drill), lossText(drill)]);
+  const rows = drills.map((drill) => [
+    drillLabel(drill),
+    drill.outcome,
+    describeRecoveryTime(drill),
+    describeRecordedLoss(drill),
+  ]);
   const formatReasons = (drill: SuiteDrill): string => {
     const reasons = outcomeReasons(drill).map((text) => `\n  - ${mdEscape(text)}`);
     return reasons.length === 0 ? "" : `- **${drill.outcome}** ${mdEscape(drillLabel(drill))}${reasons.join("")}`;
@@ -53,7 +58,7 @@ export function renderSuiteJunit({ drills, suiteId }: SuiteResult): string {
   const report = newJunitReport();
   const suite = report.testSuite().name("drillbook").property("suite", escapeLine(suiteId));
   for (const drill of drills) {
-    const metricsText = `recovery time ${describeRecoveryTime(drill)}; lost writes ${lossText(drill)}`;
+    const metricsText = `recovery time ${describeRecoveryTime(drill)}; lost writes ${describeRecordedLoss(drill)}`;
     const runLines = drill.runs.map((run) => describeRun(run, drill.runs));
     const [summary = metricsText, ...details] = [...outcomeReasons(drill), metricsText, ...runLines];
     const verdict = { name: drillLabel(drill), outcome: drill.outcome, summary, details };

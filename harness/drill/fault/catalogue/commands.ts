@@ -1,6 +1,6 @@
 /** A fault that is defined by shell commands, for example to simulate a human mistake. */
 import { z } from "zod";
-import { millisecondsOf, parseDurationMs, type Duration } from "../../../core/index.ts";
+import { hostNameOf, millisecondsOf, parseDurationMs, type Duration } from "../../../core/index.ts";
 import type { ClusterNode } from "../../../sandbox/store/index.ts";
 import { defineFault } from "../define-fault.ts";
 import { degradationDefaults } from "../drill-defaults.ts";
@@ -55,7 +55,7 @@ export const commands = faultType(
       effect: effectOf(targets, effect),
       targets,
       drillDefaults: degradationDefaults(targets, platform),
-      blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: ${effect}`),
+      blastRadius: ({ nodes }) => nodes.map(({ name }) => ({ node: name, effect })),
       inject: async ({ nodes }) => Promise.all(nodes.map(async (node) => node.run(run))),
       symptoms: { "symptom-command-succeeds": commandSucceeds(symptom, withinMs) },
       damage: repaired === undefined ? undefined : commandFails(repaired, withinMs),
@@ -72,7 +72,7 @@ function commandSucceeds(command: string, withinMs: number): Probe {
   return async ({ nodes }, context) =>
     eventually(context, withinMs, async () => {
       const exitCodes = await Promise.all(nodes.map(async (node) => exitCodeOf(command, node, context)));
-      const results = nodes.map(({ name }, index) => `exit ${exitCodes[index]} on ${name}`);
+      const results = nodes.map(({ name }, index) => `exit ${exitCodes[index]} on ${hostNameOf(context.run, name)}`);
       const detail = `\`${command}\`: ${results.join(", ")}`;
 
       if (exitCodes.some((code) => code === null || code >= FIRST_ABNORMAL_EXIT_CODE)) return { seen: null, detail };

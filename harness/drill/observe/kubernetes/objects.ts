@@ -3,7 +3,7 @@
  * that they and the Nodes are intact.
  */
 import { hasFeature, type Platform } from "../../../sandbox/cluster/index.ts";
-import { messageOf } from "../../../core/index.ts";
+import { hostNameOf, messageOf } from "../../../core/index.ts";
 import type { EntryOf } from "../../../ledger/index.ts";
 import { currentMembers, repeatInBackground, type ObserverContext } from "../context.ts";
 import type { Observer } from "../observer.ts";
@@ -55,7 +55,7 @@ export async function watchObjects(ctx: ObserverContext): Promise<Observer> {
 
     const nodeProblems = members.flatMap((name) => {
       const problem = problemOfNode(nodesBefore.get(name), nodes.get(name));
-      return problem === undefined ? [] : `the Node ${name} ${problem}`;
+      return problem === undefined ? [] : `the Node ${hostNameOf(ctx.run, name)} ${problem}`;
     });
     const problems = [...objects.problems, ...problemsOfDeployment(deployment), ...nodeProblems];
     const staleNodes = drill.platform.members.filter((name) => nodes.has(name) && !members.includes(name));

@@ -17,6 +17,7 @@ test.each([
   const scene = {
     nodes: [{ name: "member" }],
     formerMembers: [{ name: "former" }, { name: "deleted" }],
+    hostOf: (node: string) => `host-of-${node}`,
     pods: async () => [pod],
     runningOn: async ({ name }: { name: string }) => {
       if (name === "deleted") throw new Error("no such machine");
@@ -28,7 +29,9 @@ test.each([
 
   const { problems } = await OBSERVERS["new-pods-run"](scene as unknown as Scene);
 
-  expect(problems).toEqual(fails ? [`a Deployment does not scale, and its pod does not run on ${nodeName}`] : []);
+  expect(problems).toEqual(
+    fails ? [`a Deployment does not scale, and its pod does not run on host-of-${nodeName}`] : [],
+  );
 });
 
 test("gives the reason kubeconfig-refused when the API answers 401", async () => {
@@ -50,7 +53,8 @@ test("cannot judge the credentials when the server's certificate lacks the node'
 const SAMPLE = { shop: SHOP, retired: { ...SHOP, name: "retired" }, later: { ...SHOP, name: "later" } };
 
 async function problemsOf(check: KubernetesCheckId, scene: object): Promise<readonly string[]> {
-  const { problems } = await OBSERVERS[check]({ sample: SAMPLE, ...scene } as Scene);
+  const hostOf = (node: string): string => node;
+  const { problems } = await OBSERVERS[check]({ sample: SAMPLE, hostOf, ...scene } as Scene);
   return problems;
 }
 

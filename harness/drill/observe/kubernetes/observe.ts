@@ -27,6 +27,8 @@ export interface Scene {
   readonly members: readonly ClusterNode[];
   /** The nodes that have left the control plane. They may be gone, or may still get pods. */
   readonly formerMembers: readonly ClusterNode[];
+  /** The user's name for a node. */
+  hostOf(node: string): string;
   /** Calls any API server that answers. */
   readonly call: ApiCall;
   callOn(node: ClusterNode): ApiCall;
@@ -85,14 +87,14 @@ function isShownAsRunning({ status }: KubeObject): boolean {
   return status?.containerStatuses?.some(({ state }) => state.running) === true;
 }
 
-async function observeNewPods({ call, formerMembers, nodes, pods, runningOn }: Scene): Promise<Observation> {
+async function observeNewPods({ call, formerMembers, hostOf, nodes, pods, runningOn }: Scene): Promise<Observation> {
   const [listed, running] = await Promise.all([pods(), Promise.all(nodes.map(runningOn))]);
 
   const problems = nodes.flatMap(({ name: node }, index) => {
     if (running[index]?.values().some((pod) => isPodOf(FRESH, pod)) === true) return [];
 
     const isScheduled = listed.some(({ metadata, spec }) => isPodOf(FRESH, metadata.name) && spec?.nodeName === node);
-    return isScheduled ? `${node} starts no pods` : `no new pod is scheduled to ${node}`;
+    return isScheduled ? `${hostOf(node)} starts no pods` : `no new pod is scheduled to ${hostOf(node)}`;
   });
 
   const scaled = listed.filter(({ metadata }) => isPodOf(SCALED, metadata.name));
@@ -101,23 +103,36 @@ async function observeNewPods({ call, formerMembers, nodes, pods, runningOn }: S
   const runningElsewhere = await Promise.all(otherNodes.map(runningOn));
 
   const runningPods = [...running, ...runningElsewhere].flatMap((podsByUid) => [...podsByUid.values()]);
-  if (!runningPods.some((pod) => isPodOf(SCALED, pod))) problems.push(await explainFailedScaling(call, scaled));
+  if (!runningPods.some((pod) => isPodOf(SCALED, pod))) {
+    problems.push(await explainFailedScaling({ call, hostOf }, scaled));
+  }
   return { problems };
 }
 
-async function explainFailedScaling(call: ApiCall, pods: readonly KubeObject[]): Promise<string> {
+async function explainFailedScaling(
+  { call, hostOf }: Pick<Scene, "call" | "hostOf">,
+  pods: readonly KubeObject[],
+): Promise<string> {
   const clauses = ["a Deployment does not scale"];
 
   for (const { spec } of pods) {
-    if (spec?.nodeName) clauses.push(`its pod does not run on ${spec.nodeName}`);
+    if (spec?.nodeName) clauses.push(`its pod does not run on ${hostOf(spec.nodeName)}`);
   }
   for (const { metadata, spec } of await list(call, pathOf("nodes"))) {
-    if (spec?.unschedulable === true) clauses.push(`${metadata.name} is cordoned`);
+    if (spec?.unschedulable === true) clauses.push(`${hostOf(metadata.name)} is cordoned`);
   }
   return clauses.join(", and ");
 }
 
-async function observeServices({ addresses, call, ignoresDns, nodes, required, sample }: Scene): Promise<Observation> {
+async function observeServices({
+  addresses,
+  call,
+  hostOf,
+  ignoresDns,
+  nodes,
+  required,
+  sample,
+}: Scene): Promise<Observation> {
   const listed = new Set<string>();
   for (const { metadata, spec } of await list(call, pathOf("services"))) {
     const path = pathOf("services", metadata);
@@ -146,17 +161,17 @@ async function observeServices({ addresses, call, ignoresDns, nodes, required, s
       if (isForgotten) {
         return resolved === "" && !hasAnswered
           ? []
-          : `${label} is gone from the API, but still resolves or answers from ${node.name}`;
+          : `${label} is gone from the API, but still resolves or answers from ${hostOf(node.name)}`;
       }
-      if (!hasAnswered) return `${label} does not answer from ${node.name}`;
+      if (!hasAnswered) return `${label} does not answer from ${hostOf(node.name)}`;
       if (ignoresDns === true) return [];
-      return resolved === addressOf(app) ? [] : `the name of ${label} does not resolve from ${node.name}`;
+      return resolved === addressOf(app) ? [] : `the name of ${label} does not resolve from ${hostOf(node.name)}`;
     });
   });
   return { problems };
 }
 
-async function observePods({ nodes, pods, runningOn }: Scene): Promise<Observation> {
+async function observePods({ hostOf, nodes, pods, runningOn }: Scene): Promise<Observation> {
   const problems = await flatMapAsync(nodes, async (node) => {
     const [allPods, running] = await Promise.all([pods(), runningOn(node)]);
     const listed = allPods.filter(
@@ -170,27 +185,27 @@ async function observePods({ nodes, pods, runningOn }: Scene): Promise<Observati
     const forgotten = [...running].filter(([uid]) => listed.every(({ metadata }) => metadata.uid !== uid));
 
     return [
-      ...missing.map((pod) => `${node.name} does not run ${pod}, which the API shows as Running`),
-      ...forgotten.map(([, pod]) => `${node.name} still runs ${pod}, which the API no longer lists`),
+      ...missing.map((pod) => `${hostOf(node.name)} does not run ${pod}, which the API shows as Running`),
+      ...forgotten.map(([, pod]) => `${hostOf(node.name)} still runs ${pod}, which the API no longer lists`),
     ];
   });
   return { problems };
 }
 
-async function observeLeases({ call, firstRenewals, nodes }: Scene): Promise<Observation> {
+async function observeLeases({ call, firstRenewals, hostOf, nodes }: Scene): Promise<Observation> {
   const problems = await flatMapAsync(nodes, async ({ name }) => {
     const lease = await send(call, { path: pathOf("leases", { namespace: "kube-node-lease", name }) });
     const renewal = lease?.spec?.renewTime ?? "";
 
     if (!firstRenewals.has(name)) firstRenewals.set(name, renewal);
     const isRenewed = lease !== null && renewal !== firstRenewals.get(name);
-    return isRenewed ? [] : [`the kubelet on ${name} does not renew its lease`];
+    return isRenewed ? [] : [`the kubelet on ${hostOf(name)} does not renew its lease`];
   });
   return { problems };
 }
 
 /** Since 1.31 a consistent list may come from the cache too (KEP-2340). Only a read of one object always goes to etcd. */
-async function observeCaches({ callOn, members, sample }: Scene): Promise<Observation> {
+async function observeCaches({ callOn, hostOf, members, sample }: Scene): Promise<Observation> {
   const problems = await flatMapAsync(members, async (node) => {
     const cached = await list(callOn(node), `${pathOf("configmaps")}?resourceVersion=0&${WITHOUT_GENERATED}`);
 
@@ -200,7 +215,9 @@ async function observeCaches({ callOn, members, sample }: Scene): Promise<Observ
       const copy = cached.find(({ metadata }) => pathOf("configmaps", metadata) === path);
 
       if (copy?.metadata.resourceVersion === stored?.metadata.resourceVersion) return [];
-      return [`the cache of the API server on ${node.name} differs from etcd (ConfigMap ${app.namespace}/${app.name})`];
+      return [
+        `the cache of the API server on ${hostOf(node.name)} differs from etcd (ConfigMap ${app.namespace}/${app.name})`,
+      ];
     });
   });
   return { problems };
@@ -225,7 +242,7 @@ export async function observeObjects({ call, contents }: Pick<Scene, "call" | "c
   return { problems };
 }
 
-async function observeCredentials({ members, nodes, pods, runningOn }: Scene): Promise<Observation> {
+async function observeCredentials({ hostOf, members, nodes, pods, runningOn }: Scene): Promise<Observation> {
   let listed: readonly KubeObject[];
   try {
     listed = await pods();
@@ -256,7 +273,7 @@ async function observeCredentials({ members, nodes, pods, runningOn }: Scene): P
   if (refusals.length === 0 && !replies.some(({ isAccepted }) => isAccepted)) {
     throw new Error("the API server answered no request that used a pod's token");
   }
-  return { problems: refusals.map(({ node, pod }) => `the token of ${pod} on ${node} is not accepted`) };
+  return { problems: refusals.map(({ node, pod }) => `the token of ${pod} on ${hostOf(node)} is not accepted`) };
 }
 
 function isCredentialsError(error: unknown): boolean {

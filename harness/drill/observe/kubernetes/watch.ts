@@ -1,6 +1,7 @@
 /** Runs an application on a kubeadm cluster, changes it after the backup, and checks the nodes after the recovery. */
+import { addMembershipEvidence, NO_MEMBERSHIP_EVIDENCE, staysTooSmall } from "../../../analysis/measure/index.ts";
 import { hasFeature } from "../../../sandbox/cluster/index.ts";
-import { DrillError, formatMs, memoize, messageOf, waitUntil } from "../../../core/index.ts";
+import { DrillError, formatMs, hostNameOf, memoize, messageOf, waitUntil } from "../../../core/index.ts";
 import {
   CHECKS_NEEDING_PODS,
   KUBERNETES_CHECK_IDS,
@@ -42,6 +43,19 @@ interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "first
   readonly podSettings: PodSettings;
 }
 
+/** What the wait after the runbook knows besides its `Setup`. */
+interface RecoveryWait {
+  /** Undefined if the cluster is new. */
+  readonly shop?: ShopClient;
+  readonly membership: MembershipWatch;
+  readonly isCutShort: (() => boolean) | undefined;
+  readonly rtoEndMs: number | undefined;
+}
+
+interface MembershipWatch extends Disposable {
+  readonly staysTooSmall: () => boolean;
+}
+
 /** @throws DrillError `environment` if the application does not serve, since the checks would prove nothing then. */
 export async function watchKubernetes(
   ctx: ObserverContext,
@@ -52,6 +66,7 @@ export async function watchKubernetes(
   if (ctx.spec.replacesCluster) return watchNewCluster(setup);
 
   const shopClient = await openShop(setup);
+  const membership = watchMembership(ctx);
   let hasBackup = false;
 
   return {
@@ -70,25 +85,43 @@ export async function watchKubernetes(
       awaitWorking: async (pass, isCutShort, rtoEndMs) =>
         pass === "after-restart"
           ? observeAfterReboot(setup, setup.sample.shop)
-          : observeUntilAllHold(setup, shopClient, isCutShort, rtoEndMs),
+          : observeUntilAllHold(setup, { shop: shopClient, membership, isCutShort, rtoEndMs }),
     },
     // The read-back need not wait for the last requests. The second call does, and throws their error.
     afterRecovery: () => void shopClient.stop().catch(() => {}),
     afterReadBack: shopClient.stop,
-    [Symbol.asyncDispose]: shopClient[Symbol.asyncDispose],
+    [Symbol.asyncDispose]: async () => {
+      membership[Symbol.dispose]();
+      await shopClient[Symbol.asyncDispose]();
+    },
   };
 }
 
 /** Nobody restores the shop into a new cluster. But a restore may break that cluster, as with a webhook without its pod. */
 function watchNewCluster(setup: Setup): Observer {
+  const membership = watchMembership(setup.ctx);
+
   return {
     service: {
       withinMs: setup.ctx.settings.kubernetesWithinMs,
       awaitWorking: async (pass, isCutShort, rtoEndMs) =>
         pass === "after-restart"
           ? observeAfterReboot(setup, FRESH)
-          : observeUntilAllHold(setup, undefined, isCutShort, rtoEndMs),
+          : observeUntilAllHold(setup, { membership, isCutShort, rtoEndMs }),
     },
+    [Symbol.asyncDispose]: async () => membership[Symbol.dispose](),
+  };
+}
+
+function watchMembership({ ledger, spec }: ObserverContext): MembershipWatch {
+  let evidence = NO_MEMBERSHIP_EVIDENCE;
+  const subscription = ledger.subscribe((entry) => {
+    evidence = addMembershipEvidence(evidence, entry);
+  });
+
+  return {
+    staysTooSmall: () => staysTooSmall(evidence, spec.steadyState.voters),
+    [Symbol.dispose]: () => subscription[Symbol.dispose](),
   };
 }
 
@@ -172,6 +205,7 @@ async function sceneOf(setup: Setup, required: readonly App[]): Promise<Scene> {
     formerMembers: nodes.filter((node) => !members.includes(node)),
     nodes: [...members, ...workers],
     required,
+    hostOf: (node) => hostNameOf(ctx.run, node),
     call: callAny,
     pods: async () => (pods ??= list(callAny, pathOf("pods"))),
     runningOn: memoize(listRunningPods),
@@ -228,9 +262,7 @@ async function tryUntilServing(
 /** Tries each check until it has held and the shop answers, or the time is up. It changes only objects of its own. */
 async function observeUntilAllHold(
   setup: Setup,
-  shop: ShopClient | undefined,
-  isCutShort = () => false,
-  rtoEndMs = 0,
+  { isCutShort = () => false, membership, rtoEndMs = 0, shop }: RecoveryWait,
 ): Promise<ServiceState> {
   const { ledger, run, settings } = setup.ctx;
   const pending = new Set(KUBERNETES_CHECK_IDS);
@@ -238,6 +270,7 @@ async function observeUntilAllHold(
   const stranded = new StrandedPods(settings.kubernetesWithinMs, rtoEndMs);
   let deadlineMs: number | undefined;
   let arePodsRequested = false;
+  let skipsEviction = false;
   // With `--debug`, the checks may run several times.
   setup.firstRenewals.clear();
 
@@ -245,7 +278,10 @@ async function observeUntilAllHold(
     const sentAtMs = run.clock.nowMs();
     deadlineMs ??= sentAtMs + settings.kubernetesWithinMs;
     const awaitsEviction = pending.isSubsetOf(CHECKS_NEEDING_PODS) && sentAtMs <= stranded.waitUntilMs;
-    const isLastTry = (sentAtMs > deadlineMs && !awaitsEviction) || isCutShort();
+    const isOverdue = sentAtMs > deadlineMs;
+    // An eviction moves pods, but adds no member.
+    skipsEviction = isOverdue && awaitsEviction && membership.staysTooSmall();
+    const isLastTry = (isOverdue && !awaitsEviction) || skipsEviction || isCutShort();
 
     const scene = await sceneOf(setup, shop === undefined ? [FRESH] : [setup.sample.shop, FRESH]);
     const refusal: string | undefined = arePodsRequested ? undefined : await requestPods(scene.call, setup.podSettings);
@@ -268,7 +304,9 @@ async function observeUntilAllHold(
     if (isLastTry) break;
   }
 
-  if (stranded.pods.length > 0) ledger.record({ kind: "stranded-pods", atMs: run.clock.nowMs(), pods: stranded.pods });
+  const entry = { kind: "stranded-pods", atMs: run.clock.nowMs(), pods: stranded.pods } as const;
+  if (skipsEviction) ledger.record({ ...entry, hopelessBecause: "too-few-members" });
+  else if (stranded.pods.length > 0) ledger.record(entry);
 
   const problems = isShopDown() ? [...pending, "the sample application (shop) does not answer"] : [...pending];
   return { holds: problems.length === 0, problems };

@@ -5,6 +5,7 @@ import {
   DrillError,
   finishesWithin,
   formatMs,
+  hostNameOf,
   messageOf,
   millisecondsOf,
   OutputTail,
@@ -121,8 +122,9 @@ async function tryCommand(
   command: string,
   timeoutMs: number,
 ): Promise<UserCheckTry> {
+  const host = hostNameOf(run, machine.name);
   await using shell = await machine.openSession({}).catch(() => null);
-  if (shell === null) return { holds: null, detail: `${machine.name} is powered off` };
+  if (shell === null) return { holds: null, detail: `${host} is powered off` };
 
   // In a subshell, `exit` ends the command and not the session. Without it, bash 5.2 runs the ERR trap for `( ! a | b )`.
   const subshell = `(\n${command}\nexit $?\n)`;
@@ -131,7 +133,7 @@ async function tryCommand(
   if (exitCode === null) return timedOut(timeoutMs);
   if (exitCode === 0) return HOLDS;
 
-  const failure = `exit ${exitCode} on ${machine.name}`;
+  const failure = `exit ${exitCode} on ${host}`;
   const output = shorten(tail.text());
   return { holds: false, detail: output === "" ? failure : `${failure}: ${output}` };
 }

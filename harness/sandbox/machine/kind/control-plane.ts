@@ -12,7 +12,7 @@ import { processIds, readProc, readProcList } from "../process/labelled-processe
 import type { StartListener } from "../process/process-start.ts";
 import { writeVariables } from "../shell-driver.ts";
 import { shellSession } from "../shell-session.ts";
-import type { MachineDriver, NodeDriver } from "../substrate.ts";
+import type { MachineDriver, NodeDriver, ShellProcess } from "../substrate.ts";
 import type { KindNode } from "./kind.ts";
 import { NodePower, type PowerState } from "./node-power.ts";
 import { kubeletNode } from "./pod-node.ts";
@@ -41,7 +41,7 @@ export interface ControlPlaneDriver extends NodeDriver, Disposable {
   /** Takes over the container that `createAgain` has made for this node. */
   adopt(): Promise<void>;
   /** Lists processes that were started from a shell and are still running, as `NODE: PID COMMAND`. */
-  leftRunning(): readonly string[];
+  leftRunning(): readonly ShellProcess[];
 }
 
 /** The environment of root's shell on a control plane node. The certificate paths are kubeadm's defaults. */
@@ -150,12 +150,12 @@ export function controlPlane(
 }
 
 /** Processes started from a shell are in the node's PID namespace, but not in its container's cgroup. */
-function shellProcessesOf(node: KindNode): readonly string[] {
+function shellProcessesOf(node: KindNode): readonly ShellProcess[] {
   const namespace = pidNamespaceOf(node.pid);
 
   return processIds()
     .filter((pid) => pidNamespaceOf(pid) === namespace && !readProc(pid, "cgroup").includes(node.containerId))
-    .map((pid) => `${node.name}: ${pid} ${readProcList(pid, "cmdline").join(" ")}`);
+    .map((pid) => ({ node: node.name, pid, command: readProcList(pid, "cmdline").join(" ") }));
 }
 
 function pidNamespaceOf(pid: number): string | undefined {

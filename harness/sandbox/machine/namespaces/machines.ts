@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { DrillError, exec, type RunContext } from "../../../core/index.ts";
 import type { Recorder } from "../../../ledger/index.ts";
 import { runOnHost } from "../process/paths.ts";
-import type { MachineDriver, MachineOptions, NodeDriver, NodeOptions, Substrate } from "../substrate.ts";
+import type { MachineDriver, MachineOptions, NodeDriver, NodeOptions, ShellProcess, Substrate } from "../substrate.ts";
 import type { SshKey } from "./disk.ts";
 import { ManagedMachine, type Slot } from "./managed-machine.ts";
 import { SAFE_NAME_PATTERN } from "./programs.ts";
@@ -27,7 +27,7 @@ export interface OpenMachinesOptions {
 export interface Machines extends AsyncDisposable {
   createNode(options: NodeOptions): Promise<NodeDriver>;
   createWorkstation(options: MachineOptions): Promise<MachineDriver>;
-  leftRunning(): readonly string[];
+  leftRunning(): readonly ShellProcess[];
 }
 
 /** Prepares the SSH key and folders that a run's machines share. No machine is created yet. */

@@ -20,7 +20,7 @@ import { SYSTEM_PATH } from "../process/paths.ts";
 import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
 import { shellDriver, writeVariables } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
-import type { NodeDriver, NodeOptions, SessionOptions, ShellSession } from "../substrate.ts";
+import type { NodeDriver, NodeOptions, SessionOptions, ShellProcess, ShellSession } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
 import { emptyTmp, foldersInUsr, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
 import { enterMachinePrefix, sessionPrefix, startRootShell, type ShellTarget } from "./enter.ts";
@@ -151,14 +151,14 @@ export class ManagedMachine implements AsyncDisposable {
   }
 
   /** Lists what was started from a shell or over ssh and still runs, as `NODE: PID COMMAND`. */
-  leftRunning(): readonly string[] {
+  leftRunning(): readonly ShellProcess[] {
     const groups = [join(this.#cgroup, SESSIONS_CGROUP), join(this.#cgroup, "system.slice/ssh.service")];
 
     return groups.flatMap(pidsInCgroup).flatMap((pid) => {
       const commandLine = readFileSync(`/proc/${pid}/cmdline`, "latin1").replaceAll("\0", " ");
       const command = commandLine.trim().replace(shellDriver(), "...");
       const isSshd = /(^|\/)sshd[ :]/.test(command);
-      return isSshd ? [] : `${this.#options.name}: ${pid} ${command}`;
+      return isSshd ? [] : { node: this.#options.name, pid, command };
     });
   }
 

@@ -40,6 +40,7 @@ const SETTINGS: Partial<ClusterSettings> = {
 };
 
 export const dqliteStore: BackingStore = {
+  name: "dqlite",
   program: "libdqlite0",
   defaults: {
     // The ports of dqlite's examples.

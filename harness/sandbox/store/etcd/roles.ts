@@ -22,7 +22,7 @@ export const survivorAndReplacements: RoleBinder = (statuses, earlierBindings = 
 
   const survivor = responders.find(({ node }) => node === earlierNode) ?? newest;
   if (survivor === undefined) {
-    return unassignedRoles(statuses, `no member answers: ${statuses.map(describeStatus).join(", ")}`);
+    return unassignedRoles(statuses, `no member answers: ${statuses.map(describeNodeStatus).join(", ")}`);
   }
 
   const memberCount = survivor.members?.length ?? statuses.length;
@@ -32,8 +32,7 @@ export const survivorAndReplacements: RoleBinder = (statuses, earlierBindings = 
 
   const otherStatuses = sortedByNode(statuses).filter((status) => status !== survivor);
   const distinction = survivor.node === earlierNode ? "had this role before the fault" : "has the newest data";
-  const choice = responders.length === 1 ? `only ${survivor.node} answers` : `${survivor.node} ${distinction}`;
-  const reason = `${choice}; ${otherStatuses.map(describeStatus).join(", ")}`;
+  const reason = responders.length === 1 ? "it is the only member that answers" : `it ${distinction}`;
 
   return [{ role: "survivor", node: survivor.node, reason }, ...numberedRoles("replacement", otherStatuses)];
 };
@@ -43,10 +42,12 @@ export const leaderAndReplacements: RoleBinder = (statuses) => {
   const leader = statuses.find(isLeader);
   if (leader === undefined) return unassignedRoles(statuses, "no member leads");
 
-  const reason = `${leader.node} leads`;
   const otherStatuses = sortedByNode(statuses).filter((status) => status !== leader);
 
-  return [{ role: "survivor", node: leader.node, reason }, ...numberedRoles("replacement", otherStatuses, { reason })];
+  return [
+    { role: "survivor", node: leader.node, reason: "it leads" },
+    ...numberedRoles("replacement", otherStatuses, { reason: "another member leads" }),
+  ];
 };
 
 function unassignedRoles(statuses: Statuses, reason: string): readonly RoleBinding[] {
@@ -94,10 +95,17 @@ function reportsMemberId(status: MemberStatus): boolean {
   return status.answered && status.memberId !== null;
 }
 
+/** The reason for a role that has a node. Whoever shows it names that node's host. */
 function describeStatus(status: MemberStatus): string {
-  if (reportsMemberId(status)) return `${status.node} answers`;
+  return `it ${describeAnswer(status)}`;
+}
 
-  return `${status.node} does not answer (${status.reason ?? "it reports no member id"})`;
+function describeNodeStatus(status: MemberStatus): string {
+  return `${status.node} ${describeAnswer(status)}`;
+}
+
+function describeAnswer(status: MemberStatus): string {
+  return reportsMemberId(status) ? "answers" : `does not answer (${status.reason ?? "it reports no member id"})`;
 }
 
 /** Names the spare machines `new-1`, `new-2`... Call before the fault: afterwards, they look like lost members. */
@@ -109,7 +117,7 @@ export const spareMachines: RoleBinder = (statuses) => {
   return numberedRoles(
     SPARE_ROLE,
     otherStatuses,
-    maybeSlowNode && { node: null, reason: describeStatus(maybeSlowNode) },
+    maybeSlowNode && { node: null, reason: describeNodeStatus(maybeSlowNode) },
   );
 };
 
@@ -128,7 +136,7 @@ export const failedAndHealthy: RoleBinder = (allStatuses, earlierBindings = []) 
   }
 
   const [downStatus] = downStatuses;
-  if (downStatus !== undefined) return assignRoles(statuses, `only ${describeStatus(downStatus)}`, downStatus);
+  if (downStatus !== undefined) return assignRoles(statuses, `it alone ${describeAnswer(downStatus)}`, downStatus);
 
   const byHash = assignRolesByHash(statuses);
   const isDecided = byHash.some(({ node }) => node !== null);
@@ -140,7 +148,7 @@ function assignRolesByLeader(statuses: Statuses): readonly RoleBinding[] | undef
   const [leaderless, ...others] = statuses.filter(({ leaderId }) => leaderId === null);
   if (leaderless === undefined || others.length > 0) return undefined;
 
-  return assignRoles(statuses, `all answer, and ${leaderless.node} alone knows no leader`, leaderless);
+  return assignRoles(statuses, "all answer, and it alone knows no leader", leaderless);
 }
 
 function assignRolesByHash(statuses: Statuses): readonly RoleBinding[] {
@@ -157,14 +165,14 @@ function assignRolesByHash(statuses: Statuses): readonly RoleBinding[] {
     return assignRoles(statuses, "all members answer, and no single hash differs");
   }
 
-  const reason = `all answer, and ${outlier.node} alone has different data (the hash at revision ${outlier.stateHash?.revision})`;
+  const reason = `all answer, and it alone has different data (the hash at revision ${outlier.stateHash?.revision})`;
   return assignRoles(statuses, reason, outlier);
 }
 
 /** For a healthy cluster: makes the leader the node that the runbook calls `failed`. */
 export const leaderAsFailed: RoleBinder = (statuses) => {
   const leader = statuses.find(isLeader);
-  return assignRoles(statuses, leader === undefined ? "no member leads" : `${leader.node} leads`, leader);
+  return assignRoles(statuses, leader === undefined ? "no member leads" : "it leads", leader);
 };
 
 function assignRoles(statuses: Statuses, reason: string, failedStatus?: MemberStatus): readonly RoleBinding[] {

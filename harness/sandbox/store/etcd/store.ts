@@ -18,6 +18,7 @@ const AUTH_STATUS_TIMEOUT_MS = 1000;
 const BULK_WINDOW_BYTES = 2 ** 22;
 
 export const etcdStore: BackingStore = {
+  name: "etcd",
   program: "etcd",
   defaults: { ports: { client: 2379, peer: 2380 }, electionTimeoutMs: 1000, settings: {} },
   unsupported: {},

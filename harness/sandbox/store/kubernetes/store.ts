@@ -16,6 +16,7 @@ export function kubernetesStore(backing: BackingStore): Store {
   const { hasClientPort, unsupported } = backing.behindApiServer;
 
   return {
+    name: backing.name,
     program: backing.program,
     defaults: { ...backing.defaults, settings: SETTINGS },
     unsupported: { ...unsupported, transactions: "the API of Kubernetes writes one object in one call" },

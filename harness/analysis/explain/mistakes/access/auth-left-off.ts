@@ -15,7 +15,7 @@ export const authLeftOff: Mistake = {
     if (lastSwitch?.change !== "removed" || run.failedStep !== undefined) return undefined;
 
     return {
-      summary: "Authentication is off.",
+      summary: "etcd's authentication is left off.",
       steps: narrowByOutput(run, lastSwitch.steps, /Authentication Disabled/),
       action: "disabled authentication, and no step enabled it again.",
       fix: "at the end, run etcdctl auth enable.",

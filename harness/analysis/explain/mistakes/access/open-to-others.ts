@@ -1,5 +1,6 @@
 import { isBelow, type Difference } from "../../../changes/index.ts";
 import { unique } from "../../../../core/index.ts";
+import { entriesOf, listHosts } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { blameSideEffects, sideEffectsOf } from "../../facts/side-effects.ts";
 import { membersOf } from "../../facts/members.ts";
@@ -15,15 +16,32 @@ export const openToOthers: Mistake = {
     const sideEffects = sideEffectsOf(run, "key-readable", "data-readable", "file-writable");
     if (sideEffects.length === 0) return undefined;
 
-    const commands = unique(sideEffects.map((sideEffect) => remedyOf(run, sideEffect)));
+    const commandsOn = (node: string): string => {
+      const remedies = sideEffects.filter((other) => other.node === node).map((other) => remedyOf(run, other));
+      return unique(remedies).join("; ");
+    };
+    const nodes = unique(sideEffects.flatMap(({ node }) => node ?? []));
+    const remedies = [...Map.groupBy(nodes, commandsOn)].map(
+      ([commands, group]) => `run ${commands} on ${listHosts(run.ledger, group)}`,
+    );
     // A later step may need that access, or give it again.
+    const fix = `at the end, ${remedies.join(", then ")}.`;
+
     return {
       ...blameSideEffects(sideEffects),
       action: "gave other users access.",
-      fix: `at the end, run ${commands.join("; ")}.`,
+      fix: sideEffects.some((sideEffect) => wasShared(run, sideEffect)) ? undefined : fix,
     };
   },
 };
+
+/** Whether a user besides root and the member's could read the file before the fault. The fix would lock that user out. */
+function wasShared({ ledger }: FailedRun, { node, path }: Difference): boolean {
+  const before = entriesOf(ledger, "machine-state").find((state) => state.node === node && state.when === "before");
+  const readers = before?.readableSecrets?.find((secret) => secret.path === path)?.users ?? [];
+
+  return readers.some((user) => user !== before?.user);
+}
 
 function remedyOf(run: FailedRun, { kind, name, node, path = name }: Difference): string {
   if (kind === "file-writable") return `chmod go-w ${path}`;

@@ -1,7 +1,7 @@
 import { historyOf, stepsOf } from "../../../changes/index.ts";
 import { unique } from "../../../../core/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
 import { failingMembers } from "../../facts/members.ts";
-import { describeFailureState, nodesOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { SECURITY } from "../sources.ts";
 
@@ -25,13 +25,13 @@ export const unreadableKey: Mistake = {
     const { user } = member.start;
     const members = unique(found.map((file) => file.member));
     const paths = unique(found.map((file) => file.path)).join(" ");
-    const command = owner === user ? "chmod u+rX" : `chown ${user}`;
+    const hosts = listHosts(run.ledger, members);
 
     return {
-      summary: describeFailureState(run, members),
+      summary: `${run.program} has no permission to read its TLS files on ${hosts}.`,
       steps: stepsOf(found),
       action: `left ${path} with the mode ${mode.toString(8)}, owned by ${owner}. ${run.program} runs as ${user}.`,
-      fix: `after {line}, run ${command} ${paths} on ${nodesOf(members)}.`,
+      fix: owner === user ? undefined : `after {line}, run chown ${user} ${paths} on ${hosts}.`,
     };
   },
 };

@@ -7,12 +7,12 @@ import {
   type FileChange,
   type MemberState,
 } from "../../../changes/index.ts";
-import { entriesOf, type StepEntry } from "../../../../ledger/index.ts";
+import { entriesOf, listHosts, type StepEntry } from "../../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { describeChange } from "../../facts/clues.ts";
 import { dataChangesIn, failingMembers, membersOf, stepsThatStarted, type StartedMember } from "../../facts/members.ts";
 import { idleStepsBefore } from "../../facts/steps.ts";
-import { describeFailureState, nodesOf, loggedProblemsOf, wordsOf } from "../../facts/member-problems.ts";
+import { loggedProblemsOf, wordsOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { restoreNotUsed } from "../restore/restore-not-used.ts";
 
@@ -29,10 +29,12 @@ export const wrongOwner: Mistake = {
       .toSorted((first, second) => depthOf(first) - depthOf(second));
 
     const affected = [...members, ...unstartedAlike(run, members)];
-    const where = affected.length > 1 && affected.length === run.nodes.length ? "each member" : nodesOf(affected);
+    const where =
+      affected.length > 1 && affected.length === run.nodes.length ? "each member" : listHosts(run.ledger, affected);
     const blames = members.flatMap(({ start }) => blame(run, start, where) ?? []);
 
-    return blames[0] && { ...blames[0], summary: describeFailureState(run, members), steps: stepsOf(blames) };
+    const summary = `${run.program} has no permission to use its data directory on ${listHosts(run.ledger, members)}.`;
+    return blames[0] && { ...blames[0], summary, steps: stepsOf(blames) };
   },
 };
 
@@ -79,7 +81,8 @@ function blame(run: FailedRun, start: MemberState, where: string): Omit<Diagnosi
     return {
       steps: stepsOf([last]),
       action: `left ${denied.path} with the mode ${denied.mode.toString(8)}, owned by ${denied.owner}. ${runsAs}.`,
-      fix: fixWith(isAbove ? `chmod a+x ${denied.path}` : `chmod -R u+rwX ${path}`, "just before the start"),
+      // A directory above may have been closed to protect other files.
+      fix: isAbove ? undefined : fixWith(`chmod -R u+rwX ${path}`, "just before the start"),
     };
   }
 

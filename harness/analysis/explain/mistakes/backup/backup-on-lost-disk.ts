@@ -1,3 +1,4 @@
+import { hostName } from "../../../../ledger/index.ts";
 import { arrivalOf, backupsOf } from "../../../measure/index.ts";
 import type { Mistake } from "../mistake.ts";
 
@@ -6,7 +7,7 @@ export const backupOnLostDisk: Mistake = {
   id: "backup-on-lost-disk",
   source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
 
-  find({ hasFailed, ledger }) {
+  find({ hasFailed, ledger, program }) {
     const { files, usable } = backupsOf(ledger);
     const backups = usable.length > 0 ? usable : files.filter(({ kind }) => kind === "unknown");
 
@@ -14,11 +15,12 @@ export const backupOnLostDisk: Mistake = {
     const [last] = backups.toSorted((a, b) => (arrivalOf(ledger, b)?.atMs ?? 0) - (arrivalOf(ledger, a)?.atMs ?? 0));
     if (!hasFailed("backup-usable") || last === undefined) return undefined;
 
+    const host = hostName(ledger, last.node);
     return {
-      summary: `${backups.length === 1 ? "The only" : "Every"} backup was on a lost disk.`,
+      summary: `The fault destroyed ${backups.length === 1 ? "the only" : "every"} backup of ${program}.`,
       steps: arrivalOf(ledger, last)?.steps ?? [],
-      action: `left the backup at ${last.path} on ${last.node}.`,
-      fix: `copy it from ${last.node} to a bucket or to a machine outside the cluster, and restore from there.`,
+      action: `left the backup at ${last.path} on ${host}.`,
+      fix: `copy it from ${host} to a bucket or to a machine outside the cluster, and restore from there.`,
     };
   },
 };

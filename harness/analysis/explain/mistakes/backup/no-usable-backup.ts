@@ -1,8 +1,6 @@
-import { entriesOf, type Ledger, type StepEntry } from "../../../../ledger/index.ts";
+import { entriesOf, hostName, type Ledger, type StepEntry } from "../../../../ledger/index.ts";
 import { arrivalOf, backupsOf, backupWrites, preparationChanges, takesAway } from "../../../measure/index.ts";
 import type { Mistake } from "../mistake.ts";
-
-const VERIFY = "verify the stored file with `etcdutl snapshot status` as the last backup step";
 
 /** The backup job ends well, and has saved nothing that can be restored. */
 export const noUsableBackup: Mistake = {
@@ -10,44 +8,39 @@ export const noUsableBackup: Mistake = {
   source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
   isFixForEtcd: true,
 
-  find({ hasFailed, ledger }) {
+  find({ hasFailed, ledger, program }) {
     const { files } = backupsOf(ledger);
     if (!hasFailed("backup-usable") || files.some(({ kind }) => kind !== "damaged")) return undefined;
 
-    const summary = "The backup steps left no usable backup.";
+    const summary = `The backup steps left no usable backup of ${program}.`;
     const damaged = files.filter((file) => file.kind === "damaged");
     const [first] = damaged.toSorted((a, b) => (arrivalOf(ledger, a)?.atMs ?? 0) - (arrivalOf(ledger, b)?.atMs ?? 0));
     if (first !== undefined) {
       return {
         summary,
         steps: arrivalOf(ledger, first)?.steps ?? [],
-        action: `left ${first.path} on ${first.node}, which cannot be restored: ${first.problem}.`,
-        fix: `store the file from \`etcdctl snapshot save\` unchanged, and ${VERIFY}.`,
+        action: `left ${first.path} on ${hostName(ledger, first.node)}, which cannot be restored: ${first.problem}.`,
+        fix: "store the file from `etcdctl snapshot save` unchanged.",
       };
     }
 
     const lastWrite = backupWrites(ledger).at(-1);
     if (lastWrite === undefined) {
-      return {
-        summary,
-        steps: failedAttempts(ledger),
-        action: "saved no snapshot.",
-        fix: `make that command succeed, and ${VERIFY}.`,
-      };
-    }
-
-    const fix = `keep a copy, and ${VERIFY}.`;
-    const failedCopies = toleratedFailures(ledger).filter(({ startMs }) => (startMs ?? 0) > lastWrite.atMs);
-    if (failedCopies.length > 0) {
-      return { summary, steps: failedCopies, action: `failed, and ${lastWrite.path} was removed anyway.`, fix };
+      return { summary, steps: failedAttempts(ledger), action: "saved no snapshot." };
     }
 
     const removal = preparationChanges(ledger).findLast((change) => takesAway(change, lastWrite));
+    if (removal === undefined) return { summary, steps: [], action: "kept no snapshot." };
+
+    const failedCopies = toleratedFailures(ledger).filter(({ startMs }) => (startMs ?? 0) > lastWrite.atMs);
+    if (failedCopies.length > 0) {
+      return { summary, steps: failedCopies, action: `failed, and ${lastWrite.path} was removed anyway.` };
+    }
+
     return {
       summary,
-      steps: removal?.steps ?? [],
-      action: `removed ${lastWrite.path} on ${lastWrite.node}, which was the only copy.`,
-      fix,
+      steps: removal.steps,
+      action: `removed ${lastWrite.path} on ${hostName(ledger, lastWrite.node)}, which was the last copy.`,
     };
   },
 };

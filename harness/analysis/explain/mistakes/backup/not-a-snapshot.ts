@@ -1,5 +1,5 @@
 import { fileChanges, type FileChange } from "../../../changes/index.ts";
-import type { Ledger, StepEntry } from "../../../../ledger/index.ts";
+import { hostName, type Ledger, type StepEntry } from "../../../../ledger/index.ts";
 import { backupsOf } from "../../../measure/index.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
@@ -17,8 +17,7 @@ export const notASnapshot: Mistake = {
   followsFrom: [noUsableBackup, backupOnLostDisk],
 
   find({ failedStep, ledger }) {
-    const refusal = REFUSAL.exec(failedStep?.outputTail ?? "")?.[0];
-    if (failedStep === undefined || refusal === undefined) return undefined;
+    if (failedStep === undefined || !REFUSAL.test(failedStep.outputTail)) return undefined;
 
     const refused = refusedFileOf(ledger, failedStep);
     if (refused === undefined) return undefined;
@@ -29,12 +28,12 @@ export const notASnapshot: Mistake = {
     if (isDatabase) return undefined;
 
     return {
-      summary: `${refused.path} is not a snapshot that can be restored: "${refusal}".`,
+      summary: `${refused.path} is not a snapshot of etcd with a valid hash.`,
       steps: origin.steps,
       action:
         origin.path === refused.path
           ? "wrote the file that the restore refused."
-          : `wrote the file that it was copied from, ${origin.path} on ${origin.node}.`,
+          : `wrote the file that it was copied from, ${origin.path} on ${hostName(ledger, origin.node)}.`,
       fix: "restore an exact, uncompressed copy of the file from `etcdctl snapshot save`. A copied member/snap/db needs --skip-hash-check.",
     };
   },

@@ -1,6 +1,7 @@
 import { fileChanges } from "../../../changes/index.ts";
-import { entriesOf, type FileState, type Ledger, type StepEntry } from "../../../../ledger/index.ts";
+import { entriesOf, hostName, type FileState, type Ledger, type StepEntry } from "../../../../ledger/index.ts";
 import { arrivalOf, backupsOf, backupWrites, type UsableBackup } from "../../../measure/index.ts";
+import { startedMembers } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { differentSnapshots } from "../restore/different-snapshots.ts";
 
@@ -11,6 +12,10 @@ export const olderBackup: Mistake = {
 
   find(run) {
     const { ledger, lostWrites } = run;
+
+    // Members that came back with their own data have lost the writes in another way.
+    const members = startedMembers(run);
+    if (members.length > 0 && members.every(({ dataWrite }) => dataWrite === undefined)) return undefined;
 
     // If each member got its own backup, one of them may have the newest.
     if (differentSnapshots.find?.(run) !== undefined) return undefined;
@@ -29,10 +34,10 @@ export const olderBackup: Mistake = {
 
     const copies = choices.filter(({ revision }) => revision === restored.revision);
     return {
-      summary: "The runbook restored an older backup, although there was a newer one.",
+      summary: `${run.program} was restored from an older backup instead of the newest one.`,
       steps: stepsThatTook(ledger, copies),
-      action: `used ${restored.path} on ${restored.node}, which ends at revision ${restored.revision}.`,
-      fix: `restore the newest backup, which in this run is ${newest.path} on ${newest.node}.`,
+      action: `used ${restored.path} on ${hostName(ledger, restored.node)}, which ends at revision ${restored.revision}.`,
+      fix: `restore the newest backup, which in this run is ${newest.path} on ${hostName(ledger, newest.node)}.`,
     };
   },
 };

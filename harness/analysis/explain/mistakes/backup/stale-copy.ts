@@ -9,7 +9,7 @@ export const staleCopy: Mistake = {
   source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
   isFixForEtcd: true,
 
-  find({ hasFailed, ledger, lostWrites }) {
+  find({ hasFailed, ledger, lostWrites, program }) {
     const [newest] = backupsOf(ledger).usable;
     const startMs = backupStartOf(ledger);
     if (newest === undefined || startMs === null || !hasFailed("acknowledged-writes-kept")) return undefined;
@@ -20,7 +20,7 @@ export const staleCopy: Mistake = {
     );
     if (missing.length === 0) return undefined;
 
-    const summary = `The backup lacks ${plural(missing.length, "write")} that had been acknowledged before it was taken.`;
+    const summary = `The backup lacks ${plural(missing.length, "write")} that ${program} had acknowledged before it was taken.`;
     const steps = stepsThatSaved(ledger, newest) ?? backupSteps(ledger);
     const file = `${newest.path} ends at revision ${newest.revision}`;
 

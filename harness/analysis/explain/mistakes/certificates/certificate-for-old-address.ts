@@ -1,5 +1,5 @@
 import { listOf } from "../../../../core/index.ts";
-import { entriesOf } from "../../../../ledger/index.ts";
+import { entriesOf, hostName } from "../../../../ledger/index.ts";
 import { hasRunItsCourse } from "../../facts/cluster.ts";
 import { manifestOf } from "../../facts/members.ts";
 import { movedMembers } from "../../facts/moves.ts";
@@ -21,14 +21,15 @@ export const certificateForOldAddress: Mistake = {
         .filter(({ names }) => names.includes(from.address) && !names.includes(to.address));
       if (staleFiles.length === 0 || member.isServing) continue;
 
+      const host = hostName(run.ledger, member.node);
       const paths = listOf(staleFiles.map(({ path }) => path));
       const withKubeadm =
         `after {line}, delete ${paths}, each with its key. ` +
         "Then run kubeadm init phase certs all with the new address in its --config. " +
         "Once etcd runs, set its new peer URL with etcdctl member update.";
-      const byHand = `on ${member.node}, issue ${paths} again, with IP:${pasteableAddress(to.address)} in subjectAltName.`;
+      const byHand = `on ${host}, issue ${paths} again, with IP:${pasteableAddress(to.address)} in subjectAltName.`;
       return {
-        summary: `${member.node} has certificates for ${from.address}, but its address is ${to.address}.`,
+        summary: `${run.program} on ${host} has moved to ${to.address} without certificates for that address.`,
         steps,
         action: "put the new address into the settings, but not into the certificates.",
         fix: manifestOf(member.start) ? withKubeadm : byHand,

@@ -1,8 +1,8 @@
 import { historyOf, isBelow, isWrite, stepsOf } from "../../../changes/index.ts";
-import { listOf } from "../../../../core/index.ts";
-import { entriesOf } from "../../../../ledger/index.ts";
+import { listOf, unique } from "../../../../core/index.ts";
+import { entriesOf, listHosts } from "../../../../ledger/index.ts";
 import { hasRunItsCourse } from "../../facts/cluster.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
+import { membersOf } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { KUBEADM_CERTIFICATES } from "../sources.ts";
 import { wrongCertificate } from "./wrong-certificate.ts";
@@ -24,21 +24,20 @@ export const certificateNotRenewed: Mistake = {
 
     const renewed = files.filter((file) => !expired.includes(file));
     const steps = stepsOf(renewed.map((file) => historyOf(run, file).findLast(isWrite)));
+    const action = steps.length > 0 ? "renewed only some of the certificates." : "left certificates expired.";
+    const hosts = listHosts(run.ledger, unique(expired.map(({ node }) => node)));
 
     if (expired.every(({ path }) => isBelow(path, "/var/lib/kubelet"))) {
-      return {
-        summary: `The kubelet's certificate is still expired on ${nodesOf(expired)}.`,
-        steps,
-        action: "renewed only some of the certificates.",
-        fix: KUBELET_FIX,
-      };
+      return { summary: `The kubelet's certificate is still expired on ${hosts}.`, steps, action, fix: KUBELET_FIX };
     }
 
+    const memberPaths = new Set(membersOf(run).flatMap(({ before }) => before?.tlsFiles.map(({ path }) => path) ?? []));
+    const owner = expired.every(({ path }) => memberPaths.has(path)) ? run.program : "The cluster";
     return {
-      summary: `Certificates are still expired on ${nodesOf(expired)}.`,
+      summary: `${owner} still has expired certificates on ${hosts}.`,
       steps,
-      action: renewed.length > 0 ? "renewed only some of the certificates." : "renewed no certificates.",
-      fix: `renew ${listOf(expired.map(({ path }) => path))} there.`,
+      action,
+      fix: `renew ${listOf(expired.map(({ path }) => path))} on ${hosts}.`,
     };
   },
 };

@@ -1,10 +1,10 @@
 import { historyOf, isWrite, lastEditOf, originOf, stepsOf } from "../../../changes/index.ts";
 import { listOf, unique } from "../../../../core/index.ts";
-import { entriesOf, type StepEntry, type TlsFile } from "../../../../ledger/index.ts";
+import { entriesOf, hostName, listHosts, type StepEntry, type TlsFile } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { blameSideEffects, sideEffectsOf } from "../../facts/side-effects.ts";
 import { membersOf, startedMembers, type StartedMember } from "../../facts/members.ts";
-import { describeFailureState, nodesOf, shorten, loggedProblemsOf } from "../../facts/member-problems.ts";
+import { shorten, loggedProblemsOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { pasteableAddress } from "../pasteable.ts";
 import { SECURITY } from "../sources.ts";
@@ -13,7 +13,7 @@ import { certificateForOldAddress } from "./certificate-for-old-address.ts";
 interface Defect {
   /** It continues "a certificate that". */
   readonly problem: string;
-  readonly fix: string;
+  readonly fix?: string;
 }
 
 export const wrongCertificate: Mistake = {
@@ -36,17 +36,18 @@ export const wrongCertificate: Mistake = {
       ({ node, setting }) => !setting?.endsWith("-urls") && members.some((member) => member.node === node),
     );
     return {
-      summary: sideEffects.length > 0 ? blameSideEffects(sideEffects).summary : describeRefusal(run, members),
+      summary: `${run.program} on ${listHosts(run.ledger, members)} has a certificate that ${first.problem}.`,
+      background: sideEffects.length > 0 ? blameSideEffects(sideEffects).summary : describeRefusal(run),
       sideEffects,
       steps: stepsOf(found),
-      action: `left ${nodesOf(members)} with a certificate that ${first.problem}.`,
+      action: `left ${listHosts(run.ledger, members)} with a certificate that ${first.problem}.`,
       fix: first.fix,
     };
   },
 };
 
 function defectOf(run: FailedRun, member: StartedMember, file: TlsFile): Defect | undefined {
-  const { certificate, holds, path, setting } = file;
+  const { certificate, holds, path } = file;
   if (holds !== "certificate" || certificate === null) return undefined;
 
   // etcd reads the file again for each connection, so the one of its start may be gone.
@@ -58,24 +59,29 @@ function defectOf(run: FailedRun, member: StartedMember, file: TlsFile): Defect 
     return hasLostAddress ? missingNames(run, member, file) : undefined;
   }
 
-  if (certificate.matchesKey === false) {
-    return { problem: "does not match its key", fix: `install ${path} together with the key that it was issued for.` };
-  }
+  if (certificate.matchesKey === false) return { problem: "does not match its key" };
+
   if (certificate.validUntilMs < member.start.startedAtMs) {
-    return { problem: "has expired", fix: `renew ${path} on each member before it starts.` };
+    return { problem: "has expired", fix: `renew ${path} on ${hostName(run.ledger, member.node)}.` };
   }
-  if (certificate.isTrusted === false) {
-    return { problem: "is not signed by its trusted CA", fix: `keep the cluster's CA, and sign ${path} with it.` };
+
+  return newDefectOf(member, file) ?? missingNames(run, member, file);
+}
+
+/** What was so before the fault has worked. For example, a cluster may have one CA for its servers, and another for clients. */
+function newDefectOf({ before }: StartedMember, { certificate, setting }: TlsFile): Defect | undefined {
+  if (certificate === null) return undefined;
+
+  const old = before?.tlsFiles.find((file) => file.setting === setting)?.certificate;
+  if (certificate.isTrusted === false && old?.isTrusted !== false) {
+    return { problem: "is not signed by its trusted CA" };
   }
 
   const needsBoth = setting.startsWith("peer-") && certificate.usages.length < 2;
-  if (needsBoth || !certificate.usages.includes("server")) {
-    return {
-      problem: "is not valid for both server and client authentication",
-      fix: `issue ${path} with extendedKeyUsage=serverAuth,clientAuth.`,
-    };
-  }
-  return missingNames(run, member, file);
+  const lacksUsage = needsBoth || !certificate.usages.includes("server");
+  if (!lacksUsage || certificate.fingerprint === old?.fingerprint) return undefined;
+
+  return { problem: "is not valid for both server and client authentication" };
 }
 
 function missingNames(run: FailedRun, member: StartedMember, { certificate, setting }: TlsFile): Defect | undefined {
@@ -92,10 +98,10 @@ function missingNames(run: FailedRun, member: StartedMember, { certificate, sett
   const missing = hosts.filter((host) => !names.includes(host));
   if (missing.length === 0) return undefined;
 
-  const wanted = unique([node, ...hosts, ...(old?.names ?? [])].map(toAltName));
+  const wanted = unique([...hosts, ...(old?.names ?? [])].map(toAltName));
   return {
-    problem: `is valid only for ${listOf(names) || "its subject"}, and not for ${listOf(missing)}`,
-    fix: `issue each member a certificate for its own names. On ${node}: subjectAltName=${wanted.join()}.`,
+    problem: `is not valid for ${listOf(missing)}`,
+    fix: `issue each member a certificate for its own names. On ${hostName(run.ledger, node)}: subjectAltName=${wanted.join()}.`,
   };
 }
 
@@ -123,14 +129,11 @@ function stepsBehind(run: FailedRun, { node, start }: StartedMember, file: TlsFi
 }
 
 /** It is mostly the peers that say why. */
-function describeRefusal(run: FailedRun, members: readonly StartedMember[]): string {
-  if (members.every(({ isRunning }) => !isRunning)) return describeFailureState(run, members);
-
-  const refusal = `The certificate of ${nodesOf(members)} is refused`;
+function describeRefusal(run: FailedRun): string | undefined {
   const problems = membersOf(run).flatMap((member) => loggedProblemsOf(run, member));
   const refusals = problems.filter(({ error }) => /^tls: |x509/.test(error ?? ""));
 
   // An early one may still be about the old certificate.
   const reason = refusals.toSorted((first, second) => first.lastAtMs - second.lastAtMs).at(-1)?.error ?? undefined;
-  return reason === undefined ? `${refusal}.` : `${refusal}: "${shorten(reason)}".`;
+  return reason === undefined ? undefined : `${run.program} logged: "${shorten(reason)}".`;
 }

@@ -1,24 +1,23 @@
-import { clusterChanges, stepsAt, stepsOf } from "../../../changes/index.ts";
-import { entriesOf, type StepEntry } from "../../../../ledger/index.ts";
+import { clusterChanges, stepsAt, stepsOf, stepsThatSet } from "../../../changes/index.ts";
+import { entriesOf, hostName, listHosts, type StepEntry } from "../../../../ledger/index.ts";
 import { statusOf } from "../../../measure/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { hasStartedEmpty, narrowByOutput, probesInRecovery } from "../../facts/cluster.ts";
 import { membersOf, startedMembers, stepsThatStarted, type MemberFacts } from "../../facts/members.ts";
-import { editsOf } from "../../facts/settings.ts";
+import { FULL_SHARE, isFull, QUOTA_SETTING, quotaBytesOf } from "../../facts/quota.ts";
 import { stepsThatPrinted } from "../../facts/steps.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import { summaryOfState } from "../../failure-states/index.ts";
 import type { Mistake } from "../mistake.ts";
 import { notReloaded } from "../services/not-reloaded.ts";
+import { quotaLowered } from "../settings/quota-lowered.ts";
 import { settingIgnored } from "../settings/setting-ignored.ts";
 import { QUOTA } from "../sources.ts";
-
-/** etcd raises the alarm when the next write would not fit. */
-const FULL_SHARE = 0.9;
 
 /** etcdctl's confirmations. */
 const COMPACTED = /compacted revision/;
 const DEFRAGMENTED = /Finished defragmenting/;
+
+const DISARM = "etcdctl alarm disarm";
 
 /** etcd's alarms, and what a client prints if it fails because of one. */
 const ALARMS = [
@@ -29,7 +28,7 @@ const ALARMS = [
 export const alarmLeft: Mistake = {
   id: "alarm-left",
   source: QUOTA,
-  followsFrom: [notReloaded, settingIgnored],
+  followsFrom: [notReloaded, settingIgnored, quotaLowered],
   followsFromStates: ["data-missing", "stale-process"],
 
   find(run) {
@@ -38,7 +37,7 @@ export const alarmLeft: Mistake = {
     if (alarm === undefined || members.some(({ isRunning }) => !isRunning)) return undefined;
     if (run.failedStep && !alarm.error.test(run.failedStep.outputTail)) return undefined;
 
-    const summary = summaryOfState(run, "no-writes") ?? `The cluster has the alarm ${alarm.name}.`;
+    const summary = summaryOfState(run, "no-writes") ?? `etcd has the alarm ${alarm.name}.`;
     const blame = alarm.blame(run, members);
     return blame && { summary, ...blame };
   },
@@ -59,94 +58,105 @@ function blameCorruption(run: FailedRun): Omit<Diagnosis, "summary"> | undefined
   if (isDamageLeft || lastStart === undefined) return undefined;
 
   // An alarm that was raised after the repair is about new damage.
-  const isNewAlarm = clusterChanges(run, "alarm").some(
-    ({ change, untilMs }) => change === "added" && untilMs >= lastStart.startedAtMs,
-  );
-  if (isNewAlarm) return undefined;
+  if (hasAlarmAppearedSince(run, lastStart.startedAtMs)) return undefined;
 
+  const host = hostName(run.ledger, lastStart.node);
   return {
     steps: stepsThatStarted(run, lastStart),
-    action: `brought ${lastStart.node} back with new data, but no later step disarmed the alarm.`,
-    fix: `once ${lastStart.node} runs, run etcdctl alarm disarm.`,
+    action: `brought ${host} back with new data, but no later step disarmed the alarm.`,
+    fix: `once etcd runs on ${host}, run ${DISARM}.`,
   };
+}
+
+function hasAlarmAppearedSince(run: FailedRun, sinceMs: number): boolean {
+  return clusterChanges(run, "alarm").some(({ change, untilMs }) => change === "added" && untilMs >= sinceMs);
 }
 
 function blameNoSpace(run: FailedRun, members: readonly MemberFacts[]): Omit<Diagnosis, "summary"> {
   const restores = members.flatMap(({ restore }) => restore ?? []);
-  if (restores.length > 0) {
+  if (restores[0] !== undefined && !hasAlarmAppearedSince(run, restores[0].atMs)) {
+    // After a restore with --mark-compacted, etcdctl compact fails with "required revision has been compacted".
+    const compactFirst =
+      "If you restore without --mark-compacted, first run etcdctl compact with the current revision.";
     return {
       steps: stepsOf(restores),
       action: "restored the alarm with the snapshot.",
-      fix: "once etcd runs, compact, defragment, and run etcdctl alarm disarm.",
+      fix: `once etcd runs, run etcdctl defrag --cluster, and then ${DISARM}. ${compactFirst}`,
     };
   }
 
-  const { freed = [], full = [] } = Object.groupBy(members, (member) => (isFull(member) ? "full" : "freed"));
-  const suspects = freed.flatMap((member) => stepsThatMadeRoom(run, member));
-  const steps = narrowByOutput(run, suspects, DEFRAGMENTED);
+  const full = members.filter(isFull);
+  const room = roomMadeOn(
+    run,
+    members.filter((member) => !isFull(member)),
+  );
+
   if (full.length === 0) {
-    return {
-      steps,
-      action: "freed space, but no later step disarmed the alarm.",
-      fix: "after {line}, run etcdctl alarm disarm.",
-    };
+    if (room === undefined) return { steps: [], action: "left the alarm on.", fix: `at the end, run ${DISARM}.` };
+
+    const action = `${room.action}, but no later step disarmed the alarm.`;
+    return { steps: room.steps, action, fix: `at the end, run ${DISARM}.` };
   }
+  if (room === undefined) return blameHalfDoneWork(run, full);
 
-  if (freed.length > 0) {
-    const remedy = freed.some(({ start }) => start) ? "do the same on every member" : "run etcdctl defrag --cluster";
-    return {
-      steps,
-      action: `freed space only on ${nodesOf(freed)}. The database is still full on ${nodesOf(full)}.`,
-      fix: `${remedy}, and then disarm the alarm.`,
-    };
-  }
-
-  const misses = members
-    .flatMap(({ before }) => (before ? editsOf(run, before) : []))
-    .filter(({ change }) => change !== "access");
-  if (misses.length > 0) {
-    return {
-      steps: stepsOf(misses),
-      action: `wrote ${misses[0]?.path}, but the quota is ${full[0]?.status?.quotaBytes} bytes, which the database fills.`,
-      fix: "raise quota-backend-bytes on every member, and add `promises: { quota: raised }` to the plan.",
-    };
-  }
-
-  return blameHalfDoneWork(run);
-}
-
-/** A database shrinks only if a defragmentation follows a compaction. */
-function blameHalfDoneWork(run: FailedRun): Omit<Diagnosis, "summary"> {
-  const compaction = stepsThatPrinted(run, COMPACTED).at(-1);
-  const defragmentation = stepsThatPrinted(run, DEFRAGMENTED).at(-1);
-
-  if (compaction !== undefined && compaction.atMs > (defragmentation?.atMs ?? 0)) {
-    return {
-      steps: [compaction],
-      action: "compacted, and no later step made the database smaller.",
-      fix: "after {line}, run etcdctl defrag --cluster, and then etcdctl alarm disarm.",
-    };
-  }
-
-  const fix =
-    "run etcdctl compact with the current revision, then etcdctl defrag --cluster, and then etcdctl alarm disarm.";
-  if (defragmentation === undefined) return { steps: [], action: "left every database as large as its quota.", fix };
-  if (compaction === undefined) {
-    return { steps: [defragmentation], action: "defragmented, which freed too little space.", fix };
-  }
+  const stillFull = `The database is still full on ${listHosts(run.ledger, full)}.`;
   return {
-    steps: [compaction],
-    action: "compacted too little, so the defragmentation did not free enough space.",
-    fix,
+    steps: room.steps,
+    action: `${room.action} only on ${listHosts(run.ledger, room.members)}. ${stillFull}`,
+    fix: `${room.remedyForAll}, and then run ${DISARM}.`,
   };
 }
 
-function isFull({ start, before, status }: MemberFacts): boolean {
-  const quotaBytes = Number(status?.quotaBytes ?? (start ?? before)?.settings["quota-backend-bytes"] ?? 0);
-  return (status?.dataBytes ?? Infinity) >= FULL_SHARE * quotaBytes;
+interface Room {
+  readonly members: readonly MemberFacts[];
+  readonly steps: readonly StepEntry[];
+  readonly action: string;
+  /** How to do the same for every member. */
+  readonly remedyForAll: string;
 }
 
-function stepsThatMadeRoom(run: FailedRun, { node, start }: MemberFacts): readonly StepEntry[] {
+/** What the steps did to give these members room. Undefined if they had it all along. */
+function roomMadeOn(run: FailedRun, members: readonly MemberFacts[]): Room | undefined {
+  const raised = members.filter(({ before, start }) => before && start && quotaBytesOf(start) > quotaBytesOf(before));
+  if (raised.length > 0) {
+    const steps = raised.flatMap(({ start }) => (start ? stepsThatSet(run, start, QUOTA_SETTING) : []));
+    return { members: raised, steps, action: "raised the quota", remedyForAll: "raise it on every member" };
+  }
+
+  const shrunk = members.filter((member) => stepsThatShrank(run, member).length > 0);
+  if (shrunk.length === 0) return undefined;
+
+  const suspects = shrunk.flatMap((member) => stepsThatShrank(run, member));
+  const steps = narrowByOutput(run, suspects, DEFRAGMENTED);
+  return { members: shrunk, steps, action: "freed space", remedyForAll: "run etcdctl defrag --cluster" };
+}
+
+/** A database shrinks only if a defragmentation follows a compaction. */
+function blameHalfDoneWork(run: FailedRun, full: readonly MemberFacts[]): Omit<Diagnosis, "summary"> {
+  const compaction = stepsThatPrinted(run, COMPACTED).at(-1);
+  const defragmentation = stepsThatPrinted(run, DEFRAGMENTED).at(-1);
+  const stillFull = `the database still fills its quota on ${listHosts(run.ledger, full)}`;
+
+  if (compaction === undefined) {
+    const fix = `run etcdctl compact with the current revision, then etcdctl defrag --cluster, and then ${DISARM}.`;
+    return defragmentation === undefined
+      ? { steps: [], action: `ended while ${stillFull}.`, fix }
+      : { steps: [defragmentation], action: `defragmented, but ${stillFull}.`, fix };
+  }
+
+  // The current keys may need all that space, and then another compaction does not help.
+  if (defragmentation !== undefined && defragmentation.atMs >= compaction.atMs) {
+    return { steps: [compaction, defragmentation], action: `compacted and defragmented, but ${stillFull}.` };
+  }
+
+  return {
+    steps: [compaction],
+    action: "compacted, and no later step made the database smaller.",
+    fix: `after {line}, run etcdctl defrag --cluster, and then ${DISARM}.`,
+  };
+}
+
+function stepsThatShrank(run: FailedRun, { node }: MemberFacts): readonly StepEntry[] {
   const sizes = probesInRecovery(run).flatMap((probe) => {
     const bytes = statusOf(probe, node)?.dataBytes;
     return bytes === undefined ? [] : [{ ...probe, bytes }];
@@ -154,6 +164,5 @@ function stepsThatMadeRoom(run: FailedRun, { node, start }: MemberFacts): readon
 
   const index = sizes.findLastIndex(({ bytes }, position) => bytes < FULL_SHARE * (sizes[position - 1]?.bytes ?? 0));
   const shrunk = sizes[index];
-  if (shrunk !== undefined) return stepsAt(run.ledger, { sinceMs: sizes[index - 1]?.sentAtMs, atMs: shrunk.atMs });
-  return start === undefined ? [] : stepsThatStarted(run, start);
+  return shrunk === undefined ? [] : stepsAt(run.ledger, { sinceMs: sizes[index - 1]?.sentAtMs, atMs: shrunk.atMs });
 }

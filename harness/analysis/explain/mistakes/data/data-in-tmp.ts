@@ -1,6 +1,7 @@
-import { isBelow, stepsThatSet } from "../../../changes/index.ts";
+import { isBelow, stepsThatSet, type MemberState } from "../../../changes/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
+import { hasRunItsCourse } from "../../facts/cluster.ts";
 import { startedMembers } from "../../facts/members.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 
 const EMPTIED_AT_BOOT = ["/tmp", "/run", "/dev/shm"];
@@ -10,14 +11,15 @@ export const dataInTmp: Mistake = {
   source: "https://systemd.io/TEMPORARY_DIRECTORIES/",
 
   find(run) {
-    const members = startedMembers(run).filter(({ start }) =>
-      EMPTIED_AT_BOOT.some((folder) => isBelow(start.data?.path ?? "", folder)),
-    );
+    // After any other failure, a later step might have moved the data.
+    if (!hasRunItsCourse(run)) return undefined;
+
+    const members = startedMembers(run).filter(({ before, start }) => isInTmp(start) && !isInTmp(before));
     const [first] = members;
     if (first === undefined) return undefined;
 
     return {
-      summary: `The data of ${nodesOf(members)} does not survive a reboot.`,
+      summary: `${run.program}'s data on ${listHosts(run.ledger, members)} does not survive a reboot.`,
       steps: members.flatMap((member) => member.dataWrite?.steps ?? stepsThatSet(run, member.start, "data-dir")),
       action: `put the data in ${first.start.data?.path}, which a reboot empties.`,
       sideEffects: run.sideEffects.filter(({ name }) => name === "data-dir"),
@@ -25,3 +27,7 @@ export const dataInTmp: Mistake = {
     };
   },
 };
+
+function isInTmp(state: MemberState | undefined): boolean {
+  return EMPTIED_AT_BOOT.some((folder) => isBelow(state?.data?.path ?? "", folder));
+}

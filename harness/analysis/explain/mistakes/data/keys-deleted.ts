@@ -28,11 +28,11 @@ export const keysDeleted: Mistake = {
     if (lostCount === 0 || deletedCount < lostCount / 2) return undefined;
 
     return {
-      summary: "Keys that must survive were deleted.",
+      summary: `The runbook deleted keys in ${run.program} that must survive.`,
       // `del` prints the number of keys.
       steps: narrowByOutput(run, largest.steps, /^[1-9]\d*$/m),
       action: `deleted ${plural(largest.count, "key")}.`,
-      fix: "delete only keys that nobody needs, and add `promises: { deletes: [PREFIX] }` to the plan.",
+      fix: "delete only keys that nobody needs. If nobody needs these, add `promises: { deletes: [PREFIX] }` to the plan.",
     };
   },
 };

@@ -1,9 +1,9 @@
 import { clusterChanges } from "../../../changes/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { listedMembers, resolveUrl } from "../../facts/cluster.ts";
+import { listedEntryOf, listedMembers, resolveUrl } from "../../facts/cluster.ts";
 import { failingMembers, stepsThatStarted, verbOfStart, type StartedMember } from "../../facts/members.ts";
 import { idleStepsBefore } from "../../facts/steps.ts";
-import { describeFailureState, nodesOf } from "../../facts/member-problems.ts";
 import { forcedWrongMember } from "../membership/forced-wrong-member.ts";
 import type { Mistake } from "../mistake.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";
@@ -28,8 +28,13 @@ export const oldDataKept: Mistake = {
     if (members[0] === undefined || run.program !== "etcd") return undefined;
 
     const folder = members[0].start.data?.path;
-    const summary = describeFailureState(run, members);
-    const fix = `before the start, delete ${folder}/member on ${nodesOf(members)}.`;
+    const hosts = listHosts(run.ledger, members);
+    const summary = `etcd on ${hosts} still has the data of a removed member.`;
+
+    // Without its data, a member can join only if the cluster expects it.
+    const areAddedAgain = members.every((member) => listedEntryOf(run, member)?.name === "");
+    const fix = areAddedAgain ? `before the start, delete ${folder}/member on ${hosts}.` : undefined;
+
     const starts = members.flatMap(({ start }) => stepsThatStarted(run, start));
     const oldData = `the old data in ${folder}, which belongs to a removed member`;
 

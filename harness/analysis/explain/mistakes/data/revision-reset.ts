@@ -9,18 +9,16 @@ export const revisionReset: Mistake = {
 
   find(run) {
     const hasDataBack = run.lostWrites.length === 0 && !run.hasFailed("converged");
-    const summary = run.summaryOf("revision-monotonic");
-    if (run.program !== "dqlite" || !hasDataBack || summary === undefined) return undefined;
+    if (run.program !== "dqlite" || !hasDataBack || !run.hasFailed("revision-monotonic")) return undefined;
 
     const members = startedMembers(run);
     const [first] = members.toSorted((left, right) => left.firstStart.startedAtMs - right.firstStart.startedAtMs);
     if (first === undefined || !members.every(hasStartedEmpty)) return undefined;
 
     return {
-      summary,
+      summary: "The new datastore caused a revision rollback in dqlite.",
       steps: stepsThatStarted(run, first.firstStart),
-      action: "started a new datastore, which caused a revision rollback.",
-      fix: "MicroK8s has no revision bump. Restart every client that watches the API.",
+      action: "started a new datastore.",
       checkId: "revision-monotonic",
     };
   },

@@ -1,11 +1,11 @@
 import { stepsThatSet } from "../../../changes/index.ts";
+import { hostName, listHosts } from "../../../../ledger/index.ts";
 import { backupsOf } from "../../../measure/index.ts";
 import { describeChange } from "../../facts/clues.ts";
 import { emptyFounders } from "../../facts/cluster.ts";
 import { dataChangesIn, stepsThatStarted, verbOfStart } from "../../facts/members.ts";
 import { blameSetting, isOn } from "../../facts/settings.ts";
 import { ignoredFailures, lastWordsOf } from "../../facts/steps.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import { backupOnLostDisk } from "../backup/backup-on-lost-disk.ts";
 import { noUsableBackup } from "../backup/no-usable-backup.ts";
 import type { Mistake } from "../mistake.ts";
@@ -25,8 +25,9 @@ export const startedEmpty: Mistake = {
     if (first === undefined) return undefined;
 
     const { before, firstStart, node } = first;
+    const host = hostName(run.ledger, node);
     const folder = firstStart.data?.path ?? "";
-    const summary = `${run.program} started empty on ${nodesOf(members)}.`;
+    const summary = `${run.program} started empty on ${listHosts(run.ledger, members)}.`;
 
     const lateData = dataChangesIn(run, node, folder).find(({ after, atMs }) => after && atMs > firstStart.startedAtMs);
     if (before?.data && before.data.path !== folder && lateData === undefined) {
@@ -41,7 +42,7 @@ export const startedEmpty: Mistake = {
       return {
         summary,
         steps: removal.steps,
-        action: `${describeChange(removal)}, the data that ${node} needed to start.`,
+        action: `${describeChange(removal)}, the data that ${host} needed to start.`,
         fix: `keep the data in ${folder}. If you need a backup of it, copy it instead of moving it.`,
       };
     }
@@ -58,7 +59,7 @@ export const startedEmpty: Mistake = {
       return {
         summary,
         steps: stepsThatSet(run, firstStart, "force-new-cluster"),
-        action: `forced a new cluster on ${node}, which has no data.`,
+        action: `forced a new cluster on ${host}, which has no data.`,
       };
     }
 
@@ -67,7 +68,10 @@ export const startedEmpty: Mistake = {
       summary,
       steps,
       action: `${verbOfStart(run, firstStart)} ${run.program} without data in ${folder}.`,
-      fix: hasBackup && steps.length > 0 ? `before {line}, restore a backup into ${folder}.` : undefined,
+      fix:
+        hasBackup && steps.length > 0
+          ? `before {line}, restore a backup into ${folder} on ${listHosts(run.ledger, members)}.`
+          : undefined,
     };
   },
 };

@@ -1,6 +1,6 @@
 import { historyOf, isWrite, stepsOf } from "../../../changes/index.ts";
+import { hostName, listHosts } from "../../../../ledger/index.ts";
 import { membersOf, startedMembers } from "../../facts/members.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { DQLITE } from "../sources.ts";
 
@@ -20,10 +20,11 @@ export const identityCopied: Mistake = {
     });
     if (copies[0] === undefined) return undefined;
 
+    const ownerHost = hostName(run.ledger, copies[0].owner);
     return {
-      summary: `${run.program} on ${nodesOf(copies)} has the id of ${copies[0].owner}.`,
+      summary: `${run.program} on ${listHosts(run.ledger, copies)} has the node ID of ${ownerHost}.`,
       steps: stepsOf(copies),
-      action: `copied the info.yaml of ${copies[0].owner}.`,
+      action: `copied the info.yaml of ${ownerHost}.`,
       fix: "leave info.yaml out of the copy, so that each node keeps its own.",
     };
   },

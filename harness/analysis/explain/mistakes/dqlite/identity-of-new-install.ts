@@ -1,6 +1,6 @@
 import { stepsOf } from "../../../changes/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
 import { membersOf, membersWithCopiedData, type MemberFacts } from "../../facts/members.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { DQLITE } from "../sources.ts";
 
@@ -17,10 +17,10 @@ export const identityOfNewInstall: Mistake = {
     if (copies.length === 0) return undefined;
 
     return {
-      summary: `dqlite on ${nodesOf(membersOf(run).filter(isOnLoopback))} listens on a loopback address instead of joining the cluster.`,
+      summary: `dqlite on ${listHosts(run.ledger, membersOf(run).filter(isOnLoopback))} listens on a loopback address instead of joining the cluster.`,
       steps: stepsOf(copies),
       action: "copied the cluster's data into a new install, which kept its own id and address.",
-      fix: "also restore the old machine's own files: info.yaml, cluster.yaml, metadata1 and metadata2.",
+      fix: "back up each node's own files, and restore them too: info.yaml, cluster.yaml, metadata1 and metadata2.",
     };
   },
 };

@@ -1,5 +1,6 @@
 import type { MemberState } from "../../../changes/index.ts";
 import { plural } from "../../../../core/index.ts";
+import { hostName } from "../../../../ledger/index.ts";
 import { membersOf, stepsThatStarted } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 
@@ -21,10 +22,11 @@ export const ownClusterTookWrites: Mistake = {
       const [first] = startsOfLostWrites;
       if (first === undefined) continue;
 
+      const host = hostName(run.ledger, node);
       return {
-        summary: `${node} accepted ${plural(startsOfLostWrites.length, "write")} as a separate cluster.`,
+        summary: `dqlite on ${host} accepted ${plural(startsOfLostWrites.length, "write")} as a separate cluster.`,
         steps: stepsThatStarted(run, first),
-        action: `started an empty cluster on ${node}, while clients still used that node.`,
+        action: `started an empty cluster on ${host}, while clients still used that node.`,
       };
     }
     return undefined;

@@ -1,8 +1,8 @@
 import { stepsOf } from "../../../changes/index.ts";
-import { entriesOf } from "../../../../ledger/index.ts";
+import { entriesOf, listHosts } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { membersOf, membersWithCopiedData, type StartedMember } from "../../facts/members.ts";
-import { describeFailureState, nodesOf, loggedProblemsOf, wordsOf } from "../../facts/member-problems.ts";
+import { loggedProblemsOf, wordsOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { DQLITE } from "../sources.ts";
 import { identityCopied } from "./identity-copied.ts";
@@ -37,13 +37,12 @@ export const segmentsMixed: Mistake = {
     if (members.length === 0 || !(hasComplained || isDataWrong || hasHaltedOthers)) return undefined;
 
     const folder = members[0]?.start.data?.path;
+    const hosts = listHosts(run.ledger, members);
     return {
-      summary: hasComplained
-        ? describeFailureState(run, members)
-        : `The Raft log of ${nodesOf(members)} mixes segments from two different logs.`,
+      summary: `${run.program}'s Raft log on ${hosts} mixes segments from two different logs.`,
       steps: stepsOf(members.map(({ dataWrite }) => dataWrite)),
       action: `wrote into ${folder}, without removing the node's own log segments.`,
-      fix: `before {line}, delete 0000*, open-* and snapshot-* in ${folder}.`,
+      fix: `before {line}, delete 0000*, open-* and snapshot-* in ${folder}, only on ${hosts}.`,
     };
   },
 };

@@ -1,7 +1,6 @@
 import { stepsOf } from "../../../changes/index.ts";
-import { entriesOf } from "../../../../ledger/index.ts";
+import { entriesOf, hostName, listHosts } from "../../../../ledger/index.ts";
 import { membersWithCopiedData } from "../../facts/members.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { DQLITE } from "../sources.ts";
 import { ownClusterTookWrites } from "./own-cluster-took-writes.ts";
@@ -12,7 +11,9 @@ export const staleSource: Mistake = {
   followsFrom: [ownClusterTookWrites],
 
   find(run) {
-    if (run.lostWrites.length === 0) return undefined;
+    // A stale log can only explain the loss of writes that were acknowledged before the copy.
+    const runbookStartMs = run.timeline.runbookStartedAtMs ?? 0;
+    if (run.program === "etcd" || !run.lostWrites.some(({ atMs }) => atMs < runbookStartMs)) return undefined;
 
     const statuses = entriesOf(run.ledger, "diagnosis").findLast(({ part }) => part === "recovery")?.statuses ?? [];
     const logs = statuses.flatMap(({ node, stored }) =>
@@ -22,13 +23,17 @@ export const staleSource: Mistake = {
     const newest = logs.filter(({ lastIndex }) => lastIndex === newestIndex);
 
     const overwritten = membersWithCopiedData(run).filter(({ node }) => newest.some((log) => log.node === node));
-    if (overwritten.length === 0 || newest.length === logs.length || run.program === "etcd") return undefined;
+    const [longest] = newest;
+    if (longest === undefined || newest.length === logs.length) return undefined;
+
+    // A node that has kept the longest log may have been the source of the copy.
+    if (overwritten.length < newest.length) return undefined;
 
     return {
-      summary: "The cluster was recovered from a stale Raft log.",
+      summary: `${run.program} was recovered from a stale Raft log.`,
       steps: stepsOf(overwritten.map(({ dataWrite }) => dataWrite)),
-      action: `replaced the log of ${nodesOf(overwritten)}, which was the longest.`,
-      fix: `copy from the node with the longest log. Here that is ${newest[0]?.node}.`,
+      action: `replaced the log of ${listHosts(run.ledger, overwritten)}, which was the longest.`,
+      fix: `copy from the node with the longest log. Here that is ${hostName(run.ledger, longest.node)}.`,
     };
   },
 };

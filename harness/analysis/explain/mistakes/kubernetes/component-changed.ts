@@ -18,7 +18,7 @@ export const componentChanged: Mistake = {
     return {
       ...blameSideEffects(sideEffects),
       action: "changed the settings.",
-      fix: `${listOf(remedies)}. If kubeadm writes that file, give it your --config.`,
+      fix: `${listOf(remedies)}.`,
     };
   },
 };

@@ -3,12 +3,11 @@ import { expect, test } from "vitest";
 import { readRecording } from "../../../../../fixtures/verdicts/recordings.ts";
 import { mapEntries, withEntries, without } from "../../../../../fixtures/ledgers/build.ts";
 import { judge } from "../../../judge/index.ts";
-import { entriesOf, type KubernetesCheckId, type Ledger } from "../../../../ledger/index.ts";
+import type { KubernetesCheckId, Ledger } from "../../../../ledger/index.ts";
 
 const sound = await readRecording("markdown.kubeadm");
 
 const PARK_MANIFESTS_LINE = 18;
-const RESTORE_LINE = 26;
 const RESTART_KUBELET_LINE = 36;
 
 function withFailed(check: KubernetesCheckId): Ledger {
@@ -30,17 +29,6 @@ test.for(["api-caches-current", "new-pods-run"] as const)(
     expect(causes).toBeUndefined();
   },
 );
-
-test("blames the restore if the API server has run since the cluster's start", () => {
-  const firstStart = entriesOf(sound, "unit-change").find(({ unit }) => unit === "kube-apiserver");
-  const ledger = without(
-    withFailed("api-caches-current"),
-    "unit-change",
-    (change) => change.unit === "kube-apiserver" && change !== firstStart,
-  );
-
-  expect(judge(ledger).causes).toMatchObject([{ mistake: "api-server-running", places: [{ line: RESTORE_LINE }] }]);
-});
 
 test("blames the stop of a kubelet that never starts again", () => {
   const ledger = without(

@@ -1,10 +1,9 @@
 import { removalOf, stepsAt, stepsOf } from "../../../changes/index.ts";
 import { listOf } from "../../../../core/index.ts";
-import { entriesOf, KUBERNETES_CHECK_IDS } from "../../../../ledger/index.ts";
+import { entriesOf, KUBERNETES_CHECK_IDS, listHosts } from "../../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { stoppedAtOutage } from "../../facts/cluster.ts";
-import { membersOf } from "../../facts/members.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
+import { membersOf, originalMembers } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { KUBERNETES } from "../sources.ts";
 
@@ -24,18 +23,24 @@ export const leftStopped: Mistake = {
   },
 };
 
-function stoppedKubelet({ ledger }: FailedRun): Diagnosis | undefined {
+function stoppedKubelet(run: FailedRun): Diagnosis | undefined {
+  const { ledger } = run;
   const changes = entriesOf(ledger, "unit-change").filter(({ unit }) => unit === "kubelet.service");
   const lastByNode = new Map(changes.map((change) => [change.node, change]));
-  const stops = [...lastByNode.values()].filter(({ event }) => event === "stopped");
+
+  // The kubelet of a control plane that has left the cluster must stay down.
+  const formerMembers = originalMembers(run).filter(({ node }) => !run.nodes.includes(node));
+  const stops = [...lastByNode.values()]
+    .filter(({ event }) => event === "stopped")
+    .filter(({ node }) => formerMembers.every((member) => member.node !== node));
   const steps = stops.flatMap(({ changedAtMs, node }) => stepsAt(ledger, { node, atMs: changedAtMs }));
   if (steps.length === 0) return undefined;
 
   return {
-    summary: `The kubelet does not run on ${nodesOf(stops)}.`,
+    summary: `The kubelet is left stopped on ${listHosts(run.ledger, stops)}.`,
     steps,
     action: "stopped the component, and no step started it again.",
-    fix: `run systemctl start kubelet on ${nodesOf(stops)}.`,
+    fix: `run systemctl start kubelet on ${listHosts(run.ledger, stops)}.`,
   };
 }
 
@@ -49,7 +54,7 @@ function missingManifests(run: FailedRun): Diagnosis | undefined {
 
   const files = listOf(removals.map(({ from, path }) => (from ?? path).replace(`${MANIFESTS}/`, "")));
   return {
-    summary: `${MANIFESTS} on ${nodesOf(removals)} lacks ${files}.`,
+    summary: `Kubernetes' control plane on ${listHosts(run.ledger, removals)} lacks ${files} in ${MANIFESTS}.`,
     steps: stepsOf(removals),
     action: `removed ${files}, and no step undid that.`,
     fix: `put ${files} back into ${MANIFESTS}.`,

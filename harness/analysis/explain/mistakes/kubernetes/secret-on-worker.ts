@@ -1,4 +1,5 @@
 import { listOf, unique } from "../../../../core/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
 import { blameSideEffects, sideEffectsOf } from "../../facts/side-effects.ts";
 import type { Mistake } from "../mistake.ts";
 import { KUBEADM_CERTIFICATES } from "../sources.ts";
@@ -17,7 +18,7 @@ export const secretOnWorker: Mistake = {
     return {
       ...blameSideEffects(sideEffects),
       action: "copied the control plane's secrets to a worker.",
-      fix: `once the kubelet has a certificate of its own, remove ${listOf(paths)} on ${listOf(nodes)}.`,
+      fix: `once the kubelet has a certificate of its own, remove ${listOf(paths)} on ${listHosts(run.ledger, nodes)}.`,
     };
   },
 };

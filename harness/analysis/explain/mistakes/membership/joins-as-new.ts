@@ -1,8 +1,8 @@
 import { isStartedBySystemd } from "../../facts/members.ts";
 import { stepsOf } from "../../../changes/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
 import { failedJoiners } from "../../facts/cluster.ts";
 import { blameSetting, fileOfSetting } from "../../facts/settings.ts";
-import { describeFailureState } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";
 import { restoreNotUsed } from "../restore/restore-not-used.ts";
@@ -30,7 +30,7 @@ export const joinsAsNew: Mistake = {
     const stopFirst = `at the beginning, run systemctl stop ${process} on each member that you replace, and empty ${data?.path ?? "its data directory"} there. Then`;
 
     return {
-      summary: describeFailureState(run, members),
+      summary: `etcd on ${listHosts(run.ledger, members)} is set up to start a new cluster, and not to join the existing one.`,
       steps: stepsOf(members.map((member) => blameSetting(run, member, SETTING))),
       action: blameSetting(run, first, SETTING).action,
       fix: isStartedBySystemd(run, first.firstStart) ? `${stopFirst} ${setState}` : setState,

@@ -1,4 +1,6 @@
+import { hostName } from "../../../../ledger/index.ts";
 import { listedMembers, stepsThatAdded } from "../../facts/cluster.ts";
+import { membersOf } from "../../facts/members.ts";
 import { statesOf } from "../../failure-states/index.ts";
 import type { Mistake } from "../mistake.ts";
 import { idOf } from "../pasteable.ts";
@@ -17,11 +19,14 @@ export const learnerLeft: Mistake = {
     const state = statesOf(run).find(
       ({ id, members }) => id === "no-writes" && members.every(({ status }) => status?.memberId === learner.memberId),
     );
+    const member = membersOf(run).find(({ status }) => status?.memberId === learner.memberId);
+    const host = member === undefined ? learner.name : hostName(run.ledger, member.node);
+
     return {
-      summary: state?.summary ?? `${learner.name} is still a learner, and has no vote.`,
+      summary: state?.summary ?? `etcd on ${host} is still a learner, and has no vote.`,
       steps: stepsThatAdded(run, learner),
       action: "added a learner, and no step promoted it.",
-      fix: `once ${learner.name} runs, repeat etcdctl member promote ${idOf(learner.name)} until that succeeds.`,
+      fix: `once etcd runs on ${host}, go to a voting member and repeat etcdctl member promote ${idOf(learner.name)} until it succeeds.`,
     };
   },
 };

@@ -1,7 +1,7 @@
+import { hostName } from "../../../../ledger/index.ts";
 import { describeChange } from "../../facts/clues.ts";
-import { advertisedPeerUrl, failedJoiners, listedMembers } from "../../facts/cluster.ts";
+import { advertisedPeerUrl, failedJoiners, hasServingMember, listedMembers } from "../../facts/cluster.ts";
 import { dataChangesIn, stepsThatStarted, verbOfStart } from "../../facts/members.ts";
-import { describeFailureState } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { idOf, pasteableUrl } from "../pasteable.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";
@@ -27,27 +27,31 @@ export const memberNotAdded: Mistake = {
     const entry = listed.find((other) => other.name === name);
     if (entry !== undefined && entry.memberId !== before?.data?.memberId) return undefined;
 
-    const add = `etcdctl member add ${name} --peer-urls=${pasteableUrl(run, advertisedPeerUrl(member))}`;
-    const replace = `etcdctl member remove ${idOf(name)}, and then ${add}`;
-    const summary = describeFailureState(run, [member]);
+    const host = hostName(run.ledger, node);
+    const starts = stepsThatStarted(run, firstStart);
+    const verb = verbOfStart(run, firstStart);
 
-    const removal = dataChangesIn(run, node, firstStart.data?.path ?? "").at(-1);
-    if (entry !== undefined && removal !== undefined && removal.steps.length > 0) {
-      return {
-        summary,
-        steps: removal.steps,
-        action: `${describeChange(removal)}, and no step took the old member out of the cluster.`,
-        fix: `before the start, run ${replace}.`,
-      };
+    // etcd refuses a new member until the others have been connected for five seconds.
+    const peerUrl = pasteableUrl(run, advertisedPeerUrl(member));
+    const add = `repeat etcdctl member add ${name} --peer-urls=${peerUrl} until it succeeds`;
+    const remedy = entry === undefined ? add : `run etcdctl member remove ${idOf(name)}, and then ${add}`;
+    const fix = hasServingMember(run)
+      ? `before etcd starts on ${host}, go to a healthy member and ${remedy}.`
+      : undefined;
+
+    if (entry === undefined) {
+      const summary = `etcd on ${host} was never added to the cluster.`;
+      return { summary, steps: starts, action: `${verb} the member without adding it to the cluster.`, fix };
     }
 
-    return {
-      summary,
-      steps: stepsThatStarted(run, firstStart),
-      action: entry
-        ? `${verbOfStart(run, firstStart)} the member without data, while the cluster still lists its old member.`
-        : `${verbOfStart(run, firstStart)} the member without adding it to the cluster.`,
-      fix: entry ? `before {line}, run ${replace}.` : `before {line}, run ${add}.`,
-    };
+    const summary = `etcd started without data on ${host}, but the cluster still lists its old member.`;
+    const removal = dataChangesIn(run, node, firstStart.data?.path ?? "").at(-1);
+    if (removal !== undefined && removal.steps.length > 0) {
+      const action = `${describeChange(removal)}, and no step took the old member out of the cluster.`;
+      return { summary, steps: removal.steps, action, fix };
+    }
+
+    const action = `${verb} the member without data, while the cluster still lists its old member.`;
+    return { summary, steps: starts, action, fix };
   },
 };

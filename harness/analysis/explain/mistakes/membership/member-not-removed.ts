@@ -1,6 +1,7 @@
+import { listOf } from "../../../../core/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
 import { listedMembers, stepsThatAdded, stoppedAtOutage } from "../../facts/cluster.ts";
 import { membersOf, startedMembers } from "../../facts/members.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import { summaryOfState } from "../../failure-states/index.ts";
 import type { Mistake } from "../mistake.ts";
 import { idOf, nameOf } from "../pasteable.ts";
@@ -24,10 +25,10 @@ export const memberNotRemoved: Mistake = {
 
     const removals = dead.map((member) => `etcdctl member remove ${idOf(nameOf(member))}`);
     return {
-      summary: summaryOfState(run, "member-down") ?? `The cluster still lists the lost member ${nodesOf(dead)}.`,
+      summary: summaryOfState(run, "member-down") ?? `etcd still lists the lost member ${listHosts(run.ledger, dead)}.`,
       steps: added.flatMap((member) => stepsThatAdded(run, member)),
-      action: `added ${nodesOf(successors)} without removing the lost member.`,
-      fix: `before {line}, run ${removals.join("; ")}.`,
+      action: `added ${listHosts(run.ledger, successors)} without removing the lost member.`,
+      fix: `before {line}, run ${removals.join("; ")}. Leave ${listOf(dead.map(nameOf))} out of the new member's initial-cluster.`,
     };
   },
 };

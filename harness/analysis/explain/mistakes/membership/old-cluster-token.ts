@@ -16,7 +16,7 @@ export const oldClusterToken: Mistake = {
     if (!isNewCluster || !members.every(hasOldIds)) return undefined;
 
     return {
-      summary: "The new cluster has the IDs of the old one, so a lost member can return with its old data.",
+      summary: "The new etcd cluster has the IDs of the old one, so a lost member can return with its old data.",
       steps: members.flatMap(({ firstStart }) => stepsThatStarted(run, firstStart)),
       action: "started an empty cluster with the old cluster token.",
       fix: "before {line}, set initial-cluster-token (ETCD_INITIAL_CLUSTER_TOKEN) to the same new value on every member.",

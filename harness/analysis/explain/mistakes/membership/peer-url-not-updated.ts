@@ -1,4 +1,5 @@
-import { hasRunItsCourse, listedMembers } from "../../facts/cluster.ts";
+import { hostName } from "../../../../ledger/index.ts";
+import { hasRunItsCourse, hasServingMember, listedMembers } from "../../facts/cluster.ts";
 import { movedMembers } from "../../facts/moves.ts";
 import type { Mistake } from "../mistake.ts";
 import { idOf, nameOf, pasteableAddress } from "../pasteable.ts";
@@ -16,11 +17,14 @@ export const peerUrlNotUpdated: Mistake = {
 
     const { from, member, steps, to } = move;
     const peerUrl = to.peerUrl.replace(to.address, pasteableAddress(to.address));
+    const host = hostName(run.ledger, member.node);
+    const update = `etcdctl member update ${idOf(nameOf(member))} --peer-urls=${peerUrl}`;
+
     return {
-      summary: `The cluster still lists ${member.node} at ${from.peerUrl}.`,
+      summary: `${run.program} still lists ${host} at its old address, ${from.peerUrl}.`,
       steps,
       action: `put the new address into the settings, but not into ${run.program}'s member list.`,
-      fix: `on ${member.node}, point etcdctl at a healthy member, and run etcdctl member update ${idOf(nameOf(member))} --peer-urls=${peerUrl}.`,
+      fix: hasServingMember(run) ? `on ${host}, point etcdctl at a healthy member, and run ${update}.` : undefined,
     };
   },
 };

@@ -1,7 +1,7 @@
+import { hostName } from "../../../../ledger/index.ts";
 import { isStartedBySystemd } from "../../facts/members.ts";
 import { failedJoiners, listedMembers, resolveUrl } from "../../facts/cluster.ts";
 import { blameSetting } from "../../facts/settings.ts";
-import { describeFailureState } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { nameOf, pasteableUrl } from "../pasteable.ts";
 import { oneMemberRestored } from "../restore/one-member-restored.ts";
@@ -42,10 +42,12 @@ export const wrongInitialCluster: Mistake = {
     const peers = listed.flatMap(({ name, peerUrls }) =>
       peerUrls.map((url) => `${name || nameOf(member)}=${pasteableUrl(run, url)}`),
     );
+    const host = hostName(run.ledger, member.node);
+
     return {
-      summary: describeFailureState(run, [member]),
+      summary: `etcd's ${SETTING} on ${host} differs from the cluster's member list.`,
       ...blameSetting(run, member, SETTING),
-      fix: `set ${SETTING} to the value that etcdctl member add prints. On ${member.node}: ${peers.join()}.`,
+      fix: `set ${SETTING} to the value that etcdctl member add prints. On ${host}: ${peers.join()}.`,
     };
   },
 };

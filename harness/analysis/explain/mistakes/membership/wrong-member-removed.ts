@@ -1,10 +1,9 @@
 import { clusterChanges, stepsOf } from "../../../changes/index.ts";
-import { entriesOf } from "../../../../ledger/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
 import { nodeInfosOf } from "../../../measure/index.ts";
 import { narrowByOutput, resolveUrl } from "../../facts/cluster.ts";
-import { startedMembers } from "../../facts/members.ts";
+import { isFaultTarget, membersOf, startedMembers } from "../../facts/members.ts";
 import { isOn } from "../../facts/settings.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { MEMBERSHIP } from "../sources.ts";
 
@@ -15,12 +14,11 @@ export const wrongMemberRemoved: Mistake = {
 
   find(run) {
     const { ledger } = run;
-    const targets = entriesOf(ledger, "fault").at(-1)?.targets ?? [];
     const changes = clusterChanges(run, "member");
     const lastChangeOf = (peerUrl: string) => changes.findLast(({ name }) => resolveUrl(run, name ?? "") === peerUrl);
 
-    const { broken = [], healthy = [] } = Object.groupBy(nodeInfosOf(ledger), ({ node }) =>
-      targets.includes(node) ? "broken" : "healthy",
+    const { broken = [], healthy = [] } = Object.groupBy(nodeInfosOf(ledger), (machine) =>
+      isFaultTarget(run, machine) ? "broken" : "healthy",
     );
     const removed = healthy.filter(({ peerUrl }) => lastChangeOf(peerUrl)?.change === "removed");
     const isBrokenKept = broken.length > 0 && broken.every(({ peerUrl }) => lastChangeOf(peerUrl) === undefined);
@@ -29,11 +27,14 @@ export const wrongMemberRemoved: Mistake = {
     );
     if (removed.length === 0 || !isBrokenKept || isRebuilt) return undefined;
 
+    // A member that has recovered need not be removed.
+    if (membersOf(run).some((member) => member.isServing && isFaultTarget(run, member))) return undefined;
+
     return {
-      summary: `The cluster has lost the healthy member ${nodesOf(removed)}, and still lists ${nodesOf(broken)}.`,
+      summary: `${run.program} has lost the healthy member ${listHosts(run.ledger, removed)} instead of the failed member ${listHosts(run.ledger, broken)}.`,
       steps: narrowByOutput(run, stepsOf(removed.map(({ peerUrl }) => lastChangeOf(peerUrl))), /Member +\w+ removed/),
-      action: `removed ${nodesOf(removed)}.`,
-      fix: `run etcdctl member remove with the id of the failed member, ${nodesOf(broken)}.`,
+      action: `removed ${listHosts(run.ledger, removed)}.`,
+      fix: `run etcdctl member remove with the ID of ${listHosts(run.ledger, broken)} instead.`,
     };
   },
 };

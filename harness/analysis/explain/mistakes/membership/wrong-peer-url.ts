@@ -1,5 +1,6 @@
-import { advertisedPeerUrl, failedJoiners, listedMembers, resolveUrl, stepsThatAdded } from "../../facts/cluster.ts";
-import { describeFailureState } from "../../facts/member-problems.ts";
+import { hostName } from "../../../../ledger/index.ts";
+import { advertisedPeerUrl, failedJoiners, listedEntryOf, listedMembers, stepsThatAdded } from "../../facts/cluster.ts";
+import { membersOf } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { pasteableUrl } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";
@@ -10,17 +11,19 @@ export const wrongPeerUrl: Mistake = {
 
   find(run) {
     const [member] = failedJoiners(run);
-    const added = listedMembers(run).filter(({ name }) => name === "");
-    if (member === undefined || added[0] === undefined) return undefined;
+    if (member === undefined || listedEntryOf(run, member)?.name === "") return undefined;
 
+    // An entry with another machine's URL may rightly wait for that machine.
+    const entriesOfMachines = new Set(membersOf(run).map((other) => listedEntryOf(run, other)));
+    const added = listedMembers(run).find((entry) => entry.name === "" && !entriesOfMachines.has(entry));
+    if (added === undefined) return undefined;
+
+    const host = hostName(run.ledger, member.node);
     const ownUrl = advertisedPeerUrl(member);
-    const addedUrls = new Set(added.flatMap(({ peerUrls }) => peerUrls).map((url) => resolveUrl(run, url)));
-    if (addedUrls.has(member.peerUrl) || addedUrls.has(resolveUrl(run, ownUrl))) return undefined;
-
     return {
-      summary: describeFailureState(run, [member]),
-      steps: stepsThatAdded(run, added[0]),
-      action: `added a member with the peer URL ${added[0].peerUrls.join()}, but ${member.node} has ${ownUrl}.`,
+      summary: `etcd lists the new member with a peer URL that ${host} does not have.`,
+      steps: stepsThatAdded(run, added),
+      action: `added a member with the peer URL ${added.peerUrls.join()}, but ${host} has ${ownUrl}.`,
       fix: `add it with --peer-urls=${pasteableUrl(run, ownUrl)}.`,
     };
   },

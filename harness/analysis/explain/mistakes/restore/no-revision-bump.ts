@@ -6,15 +6,19 @@ import type { FailedRun } from "../../diagnosis.ts";
 import { startedMembers, type StartedMember } from "../../facts/members.ts";
 import type { Mistake, WrittenCommand } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
+import { restoredIntoLiveCluster, restoresIntoLiveCluster } from "./restored-into-live-cluster.ts";
 
-const FLAGS = "--bump-revision 1000000000 --mark-compacted";
+const BUMP = 1_000_000_000n;
+const FLAGS = `--bump-revision ${BUMP} --mark-compacted`;
 
 export const noRevisionBump: Mistake = {
   id: "no-revision-bump",
   source: `${RECOVERY}#restoring-with-revision-bump`,
+  followsFrom: [restoredIntoLiveCluster],
   isSideEffect: true,
 
   note(command) {
+    if (restoresIntoLiveCluster(command)) return undefined;
     if (!command.restoresSnapshot || command.text.includes("--bump-revision") || savesFirst(command)) {
       return undefined;
     }
@@ -41,14 +45,18 @@ export const noRevisionBump: Mistake = {
       members.length > 0 ? isBackup || hasGoneBack : isBackup && hasGoneBack && !hasCompleteChangeLog(run.ledger);
     if (!isProven) return undefined;
 
-    const mayBeBumped = members.some((member) => isAheadOfBackup(run, member));
+    // Without a record of the restored data, only the rollback is known.
+    const mayBeBumped = members.length === 0 || members.some((member) => isAheadOfBackup(run, member));
+    const isBumpEnough = !members.some((member) => isBehind(run, member, BUMP));
+
     const hasRecovered = run.timeline.steadyAgainSinceMs !== null;
-    const sideEffect = (hasRecovered ? staleClients : undefined) ?? run.summaryOf("revision-monotonic");
+    const outage = hasRecovered ? staleClients : undefined;
+
     return {
-      summary: sideEffect ?? "The restore caused a revision rollback, so open watches miss writes.",
+      summary: outage ?? "The restore caused a revision rollback in etcd.",
       steps: stepsOf(members.map(({ restore }) => restore)),
       action: mayBeBumped ? "restored without a large enough revision bump." : "restored without a revision bump.",
-      fix: `restore with ${FLAGS}.`,
+      fix: isBumpEnough ? `restore with ${FLAGS}.` : undefined,
       checkId: "revision-monotonic",
       background: isBackup ? describeBackupAge(run, members) : undefined,
     };
@@ -86,12 +94,13 @@ function isAheadOfBackup({ ledger }: FailedRun, { firstStart: { data } }: Starte
   return newest !== undefined && Number(data?.revision) > Number(newest.revision);
 }
 
-function isBehind(run: FailedRun, { firstStart: { data }, restore }: StartedMember): boolean {
+/** Whether a client has seen a higher revision than the restored one, even if `bump` is added to that. */
+function isBehind(run: FailedRun, { firstStart: { data }, restore }: StartedMember, bump = 0n): boolean {
   if (!data?.revision || restore === undefined) return false;
 
   // A member that is restored late is behind the writes that the other restored members have taken meanwhile.
   const firstRestoreMs = Math.min(...startedMembers(run).flatMap((member) => member.restore?.atMs ?? []));
-  const restored = BigInt(data.revision);
+  const restored = BigInt(data.revision) + bump;
   return entriesOf(run.ledger, "operation").some(
     ({ atMs, revision }) => atMs < firstRestoreMs && BigInt(revision ?? 0) > restored,
   );

@@ -1,24 +1,24 @@
 import { stepsOf } from "../../../changes/index.ts";
-import { hasSucceeded } from "../../../../ledger/index.ts";
-import { stoppedAtOutage } from "../../facts/cluster.ts";
-import { membersOf, startedMembers, stepsThatStarted, type MemberFacts } from "../../facts/members.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
+import { listHosts } from "../../../../ledger/index.ts";
+import { isFaultTarget, membersOf, startedMembers, type MemberFacts } from "../../facts/members.ts";
 import type { Mistake, WrittenCommand } from "../mistake.ts";
+import {
+  mayRestoreOthersLater,
+  restoredIntoLiveCluster,
+  restoresIntoLiveCluster,
+} from "./restored-into-live-cluster.ts";
 import { restoreIntoLiveFolder } from "./restore-into-live-folder.ts";
 import { restoreNotUsed } from "./restore-not-used.ts";
-
-const FIX =
-  "the same snapshot on all members. To replace one member, use etcdctl member remove and member add, and start it with an empty data directory.";
 
 export const oneMemberRestored: Mistake = {
   id: "one-member-restored",
   source: "https://github.com/etcd-io/etcd/issues/9096",
-  followsFrom: [restoreIntoLiveFolder, restoreNotUsed],
+  followsFrom: [restoredIntoLiveCluster, restoreIntoLiveFolder, restoreNotUsed],
   followsFromStates: ["stale-process"],
 
   note(command) {
     const { after, drill, headings, restoresSnapshot, text } = command;
-    if (!restoresSnapshot || drill?.memberCount === 1) return undefined;
+    if (!restoresSnapshot || drill?.memberCount === 1 || restoresIntoLiveCluster(command)) return undefined;
 
     const listsSeveral = /--initial-cluster[= ]\S+,/.test(text);
     const othersJoin = /member add|kubeadm join/.test(after);
@@ -27,8 +27,8 @@ export const oneMemberRestored: Mistake = {
 
     return {
       severity: "note",
-      message: "The cluster has several members, and only one seems to be restored. The others would start empty.",
-      fix: `Restore ${FIX}`,
+      message: "The cluster has several members, and only one seems to be restored.",
+      fix: "Restore the same snapshot on all members. To repair only one, remove it from the cluster and add it again.",
     };
   },
 
@@ -36,10 +36,7 @@ export const oneMemberRestored: Mistake = {
     const restored = startedMembers(run).filter(({ restore }) => restore !== undefined);
     if (restored.length === 0 || !run.hasFailed("converged", "members-agree")) return undefined;
 
-    // Unless the runbook has stopped over this member, a later step might have restored the others.
-    const starts = restored.flatMap(({ start }) => stepsThatStarted(run, start));
-    const stoppedAtStart = starts.some((step) => !hasSucceeded(step));
-    const mayGoOn = run.failedStep !== undefined && !stoppedAtOutage(run) && !stoppedAtStart;
+    const mayGoOn = mayRestoreOthersLater(run, restored);
 
     // Empty members may join a cluster that was restored without them.
     const isRestoredAlone = restored.every(({ firstStart }) => firstStart.data?.peerUrls?.length === restored.length);
@@ -50,11 +47,13 @@ export const oneMemberRestored: Mistake = {
     });
     if (others.length === 0) return undefined;
 
+    // A restore would discard the newer data of a member that the fault has spared.
+    const hasSparedMember = others.some((member) => member.isServing && !isFaultTarget(run, member));
     return {
-      summary: `The restored data of ${nodesOf(restored)} is inconsistent with the data of ${nodesOf(others)}.`,
+      summary: `etcd was restored on ${listHosts(run.ledger, restored)}, but not on ${listHosts(run.ledger, others)}.`,
       steps: stepsOf(restored.map(({ restore }) => restore)),
-      action: `restored only ${nodesOf(restored)}.`,
-      fix: `restore ${FIX}`,
+      action: `restored only ${listHosts(run.ledger, restored)}.`,
+      fix: hasSparedMember ? undefined : "restore the same snapshot on all members.",
     };
   },
 };

@@ -1,9 +1,10 @@
-import { entriesOf } from "../../../../ledger/index.ts";
+import { hostName } from "../../../../ledger/index.ts";
 import { restoreFolderIn } from "../commands.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
-import { membersOf } from "../../facts/members.ts";
-import { lastWordsOf } from "../../facts/steps.ts";
+import { membersOf, membersStillServing } from "../../facts/members.ts";
+import { lastWordsOf, stepsThatPrinted } from "../../facts/steps.ts";
+import { restoresIntoLiveCluster } from "./restored-into-live-cluster.ts";
 
 /** From etcdutl/snapshot/v3_snapshot.go. Ansible escapes the quotes. */
 const REFUSAL = /data-dir \\?"([^"\\]+)\\?" (?:not empty|exists)/;
@@ -15,6 +16,7 @@ export const restoreIntoLiveFolder: Mistake = {
   note(command) {
     const folder = restoreFolderIn(command);
     if (folder !== "/var/lib/etcd" || command.drill?.deletesAll !== undefined) return undefined;
+    if (restoresIntoLiveCluster(command)) return undefined;
 
     // One call of ssh may both empty the folder and restore.
     const [ownStart] = command.text.split("snapshot restore");
@@ -31,7 +33,7 @@ export const restoreIntoLiveFolder: Mistake = {
   },
 
   find(run) {
-    const step = entriesOf(run.ledger, "step").findLast(({ outputTail }) => REFUSAL.test(outputTail));
+    const step = stepsThatPrinted(run, REFUSAL).at(-1);
     const folder = REFUSAL.exec(step?.outputTail ?? "")?.[1];
     if (step === undefined || membersOf(run).every(({ restore }) => restore !== undefined)) return undefined;
 
@@ -39,15 +41,20 @@ export const restoreIntoLiveFolder: Mistake = {
     const { failedStep } = run;
     const otherError =
       failedStep?.line === step.line && !REFUSAL.test(failedStep.outputTail) ? lastWordsOf(failedStep) : undefined;
+    const otherHost = hostName(run.ledger, failedStep?.node ?? "workstation");
     const elsewhere =
-      otherError === undefined ? "" : ` On ${failedStep?.node}, it failed for another reason: "${otherError}".`;
-    const where = step.node === "workstation" ? "" : ` on ${step.node}`;
+      otherError === undefined ? "" : ` On ${otherHost}, it failed for another reason: "${otherError}".`;
+    const where = step.node === null || step.node === "workstation" ? "" : ` on ${hostName(run.ledger, step.node)}`;
+
+    // Any other directory may hold the backup. If other members still serve, no restore may be needed at all.
+    const isDataDirectory = membersOf(run).some(({ before }) => before?.data?.path === folder);
+    const canMove = isDataDirectory && membersStillServing(run).length === 0;
 
     return {
-      summary: `The restore${where} refuses ${folder}, which is not empty.`,
+      summary: `etcd's restore${where} refuses the non-empty directory ${folder}.`,
       steps: [step],
       action: `tried to restore into a directory that is not empty.${elsewhere}`,
-      fix: `before {line}, stop etcd and run mv ${folder} ${folder}.old.`,
+      fix: canMove ? `before {line}, stop etcd and run mv ${folder} ${folder}.old.` : undefined,
     };
   },
 };

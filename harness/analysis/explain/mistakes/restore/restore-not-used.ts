@@ -8,10 +8,10 @@ import {
   stepsOf,
   type FileChange,
 } from "../../../changes/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
-import { manifestOf, restoreOf, startedMembers, type StartedMember } from "../../facts/members.ts";
+import { manifestOf, membersStillServing, restoreOf, startedMembers, type StartedMember } from "../../facts/members.ts";
 import { editsOf, fileOfSetting } from "../../facts/settings.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import { restoreFolderIn } from "../commands.ts";
 import type { Mistake } from "../mistake.ts";
 import { notReloaded } from "../services/not-reloaded.ts";
@@ -47,10 +47,11 @@ export const restoreNotUsed: Mistake = {
 
     const members = found.map(({ member }) => member);
     return {
-      summary: `etcd on ${nodesOf(members)} does not use the restored data.`,
+      summary: `etcd on ${listHosts(run.ledger, members)} does not use the restored data.`,
       steps: stepsOf(found),
       action: first.action,
-      fix: first.fix,
+      // A member that did use the restored data could not join those that still serve.
+      fix: membersStillServing(run).length === 0 ? first.fix : undefined,
     };
   },
 };
@@ -61,6 +62,9 @@ function unusedRestoreOn(run: FailedRun, { dataWrite, node, start }: StartedMemb
 
   return changesOn(run, node).findLast((change) => {
     if (change.after?.type !== "data" || change.change === "access" || change.atMs > start.startedAtMs) return false;
+
+    // The backup steps may test their snapshot with a restore.
+    if (change.steps.some(({ part }) => part === "preparation")) return false;
 
     const write = historyOf(run, change).findLast(isWrite);
     const isGone = removalOf(run, { node, path: change.path, atMs: start.startedAtMs }) !== undefined;
@@ -100,7 +104,7 @@ function blame(run: FailedRun, member: StartedMember, data: FileChange): Omit<Di
     return {
       steps: data.steps,
       action: `put the restored data at ${data.path}, but etcd looks for ${used}/member.`,
-      fix: `put the restored data at ${used}/member. If the target directory already exists, mv and cp put the source inside it.`,
+      fix: `move the old ${used} away first, and then put the restored data at ${used}/member. If the target directory already exists, mv and cp put the source inside it.`,
     };
   }
 

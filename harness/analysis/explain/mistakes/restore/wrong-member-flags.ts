@@ -1,17 +1,18 @@
 import { stepsOf, suitsLoneMember } from "../../../changes/index.ts";
 import { listOf } from "../../../../core/index.ts";
+import { hostName, listHosts } from "../../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { advertisedPeerUrl, resolveUrl } from "../../facts/cluster.ts";
 import { startedMembers, type StartedMember } from "../../facts/members.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
-import { memberFlagsOf, noMemberFlags } from "./no-member-flags.ts";
+import { memberFlagsFix, noMemberFlags } from "./no-member-flags.ts";
+import { restoredIntoLiveCluster } from "./restored-into-live-cluster.ts";
 
 export const wrongMemberFlags: Mistake = {
   id: "wrong-member-flags",
   source: RECOVERY,
-  followsFrom: [noMemberFlags],
+  followsFrom: [restoredIntoLiveCluster, noMemberFlags],
 
   find(run) {
     const members = startedMembers(run).filter(({ restore }) => restore !== undefined);
@@ -27,10 +28,10 @@ function sharedIdentity(run: FailedRun, members: readonly StartedMember[]): Diag
   if (twins[1] === undefined) return undefined;
 
   return {
-    summary: `${nodesOf(twins)} have the same member id.`,
+    summary: `etcd has the same member ID on ${listHosts(run.ledger, twins)}.`,
     steps: stepsOf(twins.map(({ dataWrite, node, restore }) => (restore?.node === node ? restore : dataWrite))),
     action: "used one member's data for several members.",
-    fix: `restore on each member, with its own flags. ${memberFlagsOf(run, twins[1])}.`,
+    fix: memberFlagsFix(run, twins[1]),
   };
 }
 
@@ -47,9 +48,9 @@ function missingPeers(run: FailedRun, members: readonly StartedMember[]): Diagno
 
   const { known, member, missing } = lacking[0];
   return {
-    summary: `The member list of ${member.node} lacks the peer URL of ${nodesOf(missing)}.`,
+    summary: `etcd's member list on ${hostName(run.ledger, member.node)} lacks the peer URL of ${listHosts(run.ledger, missing)}.`,
     steps: stepsOf(lacking.map((found) => found.member.restore)),
     action: `restored a cluster of ${listOf(known)}.`,
-    fix: `give each restore the peer URLs of all members. ${memberFlagsOf(run, member)}.`,
+    fix: memberFlagsFix(run, member),
   };
 }

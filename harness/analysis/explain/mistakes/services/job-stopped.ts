@@ -1,7 +1,9 @@
 import type { Difference } from "../../../changes/index.ts";
-import { listOf } from "../../../../core/index.ts";
+import { entriesOf, listHosts } from "../../../../ledger/index.ts";
+import type { FailedRun } from "../../diagnosis.ts";
 import { blameSideEffects, sideEffectsOf } from "../../facts/side-effects.ts";
 import { membersOf } from "../../facts/members.ts";
+import { maskingOf } from "../../facts/units.ts";
 import type { Mistake } from "../mistake.ts";
 import { SYSTEMCTL } from "../sources.ts";
 
@@ -17,18 +19,32 @@ export const jobStopped: Mistake = {
     );
     if (sideEffects.length === 0) return undefined;
 
-    const remedies = [...Map.groupBy(sideEffects, remedyFor)].map(
-      ([remedy, group]) => `${remedy} on ${listOf(group.flatMap(({ node }) => node ?? []))}`,
-    );
+    const sideEffectsByRemedy = Map.groupBy(sideEffects, (sideEffect) => remedyOf(run, sideEffect));
+    const remedies = [...sideEffectsByRemedy].map(([remedy, group]) => {
+      const nodes = group.flatMap(({ node }) => node ?? []);
+      return `${remedy} on ${listHosts(run.ledger, nodes)}`;
+    });
+
     return {
       ...blameSideEffects(sideEffects),
       action: "turned a unit or job off, and no step turned it on again.",
-      fix: `at the end, ${remedies.join("; ")}.`,
+      fix: `at the end, ${remedies.join(", then ")}.`,
     };
   },
 };
 
-function remedyFor({ kind, name, path }: Difference): string {
+function remedyOf(run: FailedRun, { kind, name, node = "", path }: Difference): string {
   if (kind === "job-lost" || path !== undefined) return `put ${path ?? name} back as it was`;
-  return `run systemctl ${kind === "unit-stopped" ? "start" : "enable --now"} ${name}`;
+
+  // A unit that was only enabled may be meant to run at boot, and at no other time.
+  const before = entriesOf(run.ledger, "machine-state").find((state) => state.node === node && state.when === "before");
+  const wasActive = before?.activeServices?.includes(name) === true || before?.activeTimers?.includes(name) === true;
+
+  const verbs: string[] = [];
+  if (maskingOf(run, node, name) !== undefined) verbs.push("unmask");
+  if (kind === "unit-disabled") verbs.push("enable");
+  if (kind === "unit-stopped" || wasActive) verbs.push("start");
+
+  const commands = verbs.map((verb) => `systemctl ${verb} ${name}`);
+  return `run ${commands.join("; ")}`;
 }

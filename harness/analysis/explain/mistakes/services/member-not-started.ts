@@ -1,10 +1,12 @@
 import {
+  dataDirectoryOf,
   hasCompleteChangeLog,
   isAutomaticStart,
   stepsOf,
   unrestoredNodes,
   type FileChange,
 } from "../../../changes/index.ts";
+import { entriesOf, listHosts } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { stoppedAtOutage } from "../../facts/cluster.ts";
 import {
@@ -17,7 +19,7 @@ import {
   type MemberFacts,
 } from "../../facts/members.ts";
 import { editsOf } from "../../facts/settings.ts";
-import { nodesOf, loggedProblemsOf } from "../../facts/member-problems.ts";
+import { loggedProblemsOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
 
@@ -33,9 +35,10 @@ export const memberNotStarted: Mistake = {
     const members = membersOf(run).filter((member) => isLeftDown(run, member));
     if (members.length === 0) return undefined;
 
-    const summary = `${run.program} was never started on ${nodesOf(members)}.`;
+    const summary = `${run.program} was never started on ${listHosts(run.ledger, members)}.`;
     // A start alone does not help while members of an empty cluster are left.
-    const fix = unrestoredNodes(run.ledger).length > 0 ? undefined : `start it on ${nodesOf(members)}.`;
+    const isStartEnough = unrestoredNodes(run.ledger).length === 0 && members.every((member) => hasData(run, member));
+    const fix = isStartEnough ? `start it on ${listHosts(run.ledger, members)}.` : undefined;
 
     // If these members were prepared before the others started, that step has left them out.
     const preparations = members.map((member) => lastPreparationOf(run, member));
@@ -45,7 +48,7 @@ export const memberNotStarted: Mistake = {
       .filter(({ start }) => !isAutomaticStart(run.ledger, start) || stepsThatStarted(run, start).length > 0);
     if (others.length > 0) {
       const steps = others.flatMap(({ start }) => stepsThatStarted(run, start));
-      return { summary, steps, action: `started ${run.program} only on ${nodesOf(others)}.`, fix };
+      return { summary, steps, action: `started ${run.program} only on ${listHosts(run.ledger, others)}.`, fix };
     }
 
     const stops = members.flatMap((member) => stepsThatStopped(run, member));
@@ -68,6 +71,21 @@ function isLeftDown(run: FailedRun, member: MemberFacts): boolean {
   // After a failed step, a later one might have started a member that still lacks its data.
   if (run.failedStep !== undefined) return preparation?.after?.type === "data";
   return preparation !== undefined || stepsThatStopped(run, member).length > 0;
+}
+
+/** A member whose data is gone needs more than a start. */
+function hasData(run: FailedRun, member: MemberFacts): boolean {
+  const folder = member.before?.data?.path ?? "";
+  const change = dataChangesIn(run, member.node, folder).at(-1);
+  if (change === undefined) return !isTargetOfFault(run, member);
+
+  const isInFolder = change.after?.type === "data" && dataDirectoryOf(change.path) === folder;
+  return isInFolder && change.removedFiles === undefined;
+}
+
+/** The fault may have destroyed such a member's data. */
+function isTargetOfFault({ ledger }: FailedRun, { node }: MemberFacts): boolean {
+  return entriesOf(ledger, "fault").some(({ targets }) => targets.includes(node));
 }
 
 /** A log is read once a second. */

@@ -8,12 +8,11 @@ import {
   type FileChange,
   type MemberState,
 } from "../../../changes/index.ts";
-import { entriesOf } from "../../../../ledger/index.ts";
+import { entriesOf, listHosts } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { startedMembers, stepsThatStarted, type StartedMember } from "../../facts/members.ts";
 import { editsOf } from "../../facts/settings.ts";
 import { stepsThatPrinted } from "../../facts/steps.ts";
-import { nodesOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { SYSTEMCTL } from "../sources.ts";
 
@@ -32,7 +31,7 @@ export const notReloaded: Mistake = {
     if (edits[0] === undefined) return undefined;
 
     return {
-      summary: `systemd started ${run.program} on ${nodesOf(members)} with its old settings.`,
+      summary: `systemd started ${run.program} on ${listHosts(run.ledger, members)} with its old settings.`,
       steps: stepsOf(edits),
       action: `wrote ${edits[0].path}, which had no effect. systemd reads it only at a reload.`,
       fix: "after {line}, run systemctl daemon-reload.",

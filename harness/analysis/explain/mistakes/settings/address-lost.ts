@@ -8,7 +8,8 @@ export const addressLost: Mistake = {
   isSideEffect: true,
 
   find(run) {
-    const sideEffects = sideEffectsOf(run, "address-lost").filter(({ setting }) => setting?.endsWith("-urls"));
+    // An advertised address that does not answer was added, and not left out.
+    const sideEffects = sideEffectsOf(run, "address-lost").filter(({ setting }) => setting?.startsWith("listen-"));
     if (sideEffects[0] === undefined) return undefined;
 
     const { name, setting } = sideEffects[0];

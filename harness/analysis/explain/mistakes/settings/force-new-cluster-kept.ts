@@ -1,4 +1,5 @@
 import { changesOn, hasCompleteChangeLog, historyOf, stepsThatSet, type MemberState } from "../../../changes/index.ts";
+import { hostName } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { membersOf, type MemberFacts } from "../../facts/members.ts";
 import { fileOfSetting, isOn } from "../../facts/settings.ts";
@@ -37,8 +38,9 @@ export const forceNewClusterKept: Mistake = {
 
       const { node } = member;
       const path = fileOfSetting(state, SETTING);
-      const summary = `${node} still has ${SETTING}, so its next restart drops all other members.`;
-      const fix = `once the member runs, remove ${SETTING} from ${path}.`;
+      const summary = `etcd on ${hostName(run.ledger, node)} still has ${SETTING}, so its next restart drops all other members.`;
+      const reload = path.includes("/systemd/") ? ", and run systemctl daemon-reload" : "";
+      const fix = `once the member runs, remove ${SETTING} from ${path}${reload}.`;
       const sideEffects = run.sideEffects.filter(({ name }) => name === SETTING);
 
       const last = historyOf(run, { node, path }).at(-1);

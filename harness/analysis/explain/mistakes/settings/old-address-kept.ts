@@ -1,4 +1,4 @@
-import { entriesOf } from "../../../../ledger/index.ts";
+import { entriesOf, hostName } from "../../../../ledger/index.ts";
 import { failingMembers } from "../../facts/members.ts";
 import { blameSetting, fileOfSetting } from "../../facts/settings.ts";
 import type { Mistake } from "../mistake.ts";
@@ -21,9 +21,9 @@ export const oldAddressKept: Mistake = {
       if (!from || !to || !urls.includes(from.clientUrl) || urls.includes(to.clientUrl)) continue;
 
       return {
-        summary: `Clients connect to ${member.node} at ${to.address}, but its settings still have ${from.address}.`,
+        summary: `${run.program} on ${hostName(run.ledger, member.node)} is still set to its old address ${from.address} instead of ${to.address}.`,
         ...blameSetting(run, member, SETTING),
-        fix: `put the new address into ${fileOfSetting(member.start, SETTING)}, the member's certificates and the member list.`,
+        fix: `put the new address into ${fileOfSetting(member.start, SETTING)}.`,
       };
     }
     return undefined;

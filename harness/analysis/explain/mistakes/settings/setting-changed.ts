@@ -1,7 +1,6 @@
-import type { MemberState } from "../../../changes/index.ts";
-import { listOf } from "../../../../core/index.ts";
+import { listOf, unique } from "../../../../core/index.ts";
 import { blameSideEffects, sideEffectsOf } from "../../facts/side-effects.ts";
-import { membersOf } from "../../facts/members.ts";
+import { membersOf, type MemberFacts } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { CONFIGURATION } from "../sources.ts";
 
@@ -17,11 +16,10 @@ export const settingChanged: Mistake = {
     const sideEffects = sideEffectsOf(run, "setting").filter(({ name }) => !OTHER_SETTINGS.has(name));
     if (sideEffects.length === 0) return undefined;
 
-    const node = sideEffects[0]?.node;
-    const before = membersOf(run).find((member) => member.node === node)?.before;
-    const remedies = sideEffects
-      .filter((sideEffect) => sideEffect.node === node)
-      .map(({ name }) => remedyOf(name, before));
+    const remedies = [...Map.groupBy(sideEffects, ({ name }) => name)].map(([name, group]) => {
+      const members = membersOf(run).filter((member) => group.some(({ node }) => node === member.node));
+      return remedyOf(name, members);
+    });
 
     return {
       ...blameSideEffects(sideEffects),
@@ -31,12 +29,13 @@ export const settingChanged: Mistake = {
   },
 };
 
-function remedyOf(name: string, before: MemberState | undefined): string {
-  if (before === undefined) return `set ${name} as on the other members`;
+function remedyOf(name: string, members: readonly MemberFacts[]): string {
+  const oldStates = members.flatMap(({ before }) => before ?? []);
+  if (oldStates.length === 0) return `set ${name} as on the other members`;
 
-  const oldValue = before.settings[name];
-  if (oldValue === undefined) return `remove ${name}`;
+  const [oldValue, ...otherValues] = unique(oldStates.map(({ settings }) => settings[name]));
+  // A URL has an address that only this run had.
+  if (otherValues.length > 0 || (oldValue !== undefined && name.endsWith("-urls"))) return `keep ${name} as it was`;
 
-  // Each member has URLs of its own.
-  return name.endsWith("-urls") ? `keep ${name} as it was` : `keep ${name} at ${oldValue}`;
+  return oldValue === undefined ? `remove ${name}` : `keep ${name} at ${oldValue}`;
 }

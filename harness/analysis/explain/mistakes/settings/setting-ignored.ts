@@ -1,5 +1,6 @@
 import { changedSettings, isSameValue, isWrite, stepsOf, stepsThatSet } from "../../../changes/index.ts";
 import { listOf } from "../../../../core/index.ts";
+import { hostName } from "../../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { startedMembers, type StartedMember } from "../../facts/members.ts";
 import { editsOf, fileOfSetting } from "../../facts/settings.ts";
@@ -28,7 +29,8 @@ function overriddenByFile(run: FailedRun, { before, node, start }: StartedMember
   const configFile = start.settingFiles.at(-1)?.path;
   const edits = editsOf(run, start, start.startedAtMs).filter((edit) => isWrite(edit) && edit.path !== configFile);
   return {
-    summary: `etcd on ${node} ignores all flags and variables, because it has a configuration file.`,
+    summary: `etcd on ${hostName(run.ledger, node)} ignores the new value of ${listOf(names)}.`,
+    background: "With a configuration file, etcd ignores all flags and environment variables.",
     steps: stepsOf(edits),
     action: `set ${listOf(names)} outside the configuration file.`,
     fix: `put ${listOf(names.map((name) => `"${name}: ${ignoredSettings[name]}"`))} into ${configFile} instead.`,
@@ -45,8 +47,10 @@ function misspelled(run: FailedRun, member: StartedMember): Diagnosis | undefine
     .toLowerCase()
     .replace(/^(?:etcd_|-+)/, "")
     .replaceAll("_", "-");
+  if (isSameValue(intended, start.settings[intended], start.settings[name])) return undefined;
+
   return {
-    summary: `etcd on ${node} ignores ${name}, which is not a valid setting.`,
+    summary: `etcd on ${hostName(run.ledger, node)} ignores the unknown setting ${name}.`,
     steps: stepsThatSet(run, start, name),
     action: `wrote ${name} into ${fileOfSetting(start, name)}.`,
     fix: `spell it ${intended}.`,

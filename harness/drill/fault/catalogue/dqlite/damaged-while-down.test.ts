@@ -104,7 +104,9 @@ test("kills all members before it damages the target's files", async () => {
     "injected",
   ]);
   expect(armed.targets).toEqual(NODES);
-  expect(armed.blastRadius.filter((line) => line.includes("is gone"))).toHaveLength(1);
+  expect(armed.blastRadius.filter((line) => typeof line !== "string" && line.effect.includes("is gone"))).toHaveLength(
+    1,
+  );
   expect(entries[0]).toMatchObject({ targets: NODES, rationale: expect.stringContaining("a-follower") as string });
 
   await armed.observe("after");

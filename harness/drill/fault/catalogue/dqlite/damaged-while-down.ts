@@ -85,8 +85,8 @@ export const damagedWhileDown = faultType(
       },
       drillDefaults: CLUSTER_DOWN,
       blastRadius: ({ node, nodes }) => [
-        ...nodes.map(({ name, process }) => `${name}: kills ${process}`),
-        `${node.name}: damages its store (${describeDamage(damage)})`,
+        ...nodes.map(({ name, process }) => ({ node: name, effect: `kills ${process}` })),
+        { node: node.name, effect: `damages its store (${describeDamage(damage)})` },
         ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
       ],
       inject: async (selection, context) => {

@@ -1,5 +1,5 @@
 /** A known value in an etcd database, to be corrupted and then read back. */
-import { waitUntil } from "../../../../core/index.ts";
+import { hostNameOf, waitUntil } from "../../../../core/index.ts";
 import type { ClusterNode } from "../../../../sandbox/store/index.ts";
 import type { ClusterRun, Observation, ProbeContext } from "../../fault.ts";
 import { databaseFileOf, readMemberFile } from "../member-files.ts";
@@ -54,14 +54,15 @@ export async function writeCanary(node: ClusterNode, { cluster, run }: ClusterRu
 /** Checks with a local read whether the member serves a corrupted value. Nothing else writes this key. */
 export async function probeValueDiffers(
   { key, node, value }: CanaryValue,
-  { cluster }: ProbeContext,
+  { cluster, run }: ProbeContext,
 ): Promise<Observation> {
+  const host = hostNameOf(run, node);
   await using client = cluster.openClient(node, { timeoutMs: REPLY_TIMEOUT_MS });
   const read = await client.getLocal(key);
-  if (read.value === null) return { seen: null, detail: `${node} returns no value for ${key}` };
+  if (read.value === null) return { seen: null, detail: `${host} returns no value for ${key}` };
 
   const seen = read.value !== value;
-  return { seen, detail: `${node} serves ${seen ? "another value" : "the value"} of ${key}` };
+  return { seen, detail: `${host} serves ${seen ? "another value" : "the value"} of ${key}` };
 }
 
 /** Checks that the damaged member's data hash differs from all the others', at the corrupted value's revision. */

@@ -80,7 +80,7 @@ export const damageData = faultType(
       },
       drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ node: { dataDir, name, process } }) => [
-        `${name}: kills ${process}, damages ${dataDir} (${effect}), starts it again`,
+        { node: name, effect: `kills ${process}, damages ${dataDir} (${effect}), starts it again` },
       ],
       inject: async ({ node, nodes, baseline, canary }, context) => {
         await killAll(nodes);

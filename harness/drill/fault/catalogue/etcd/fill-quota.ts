@@ -1,4 +1,5 @@
 /** Exhausts etcd's space quota. */
+import { hostNameOf } from "../../../../core/index.ts";
 import { leaderAndFollowers } from "../../../../sandbox/store/index.ts";
 import {
   LARGE_VALUE_BYTES,
@@ -42,7 +43,10 @@ export const fillQuota = faultType(
       choose: targetAllMembers,
       drillDefaults: { roles: leaderAndFollowers, detection: { kind: "no-member-serves" } },
       blastRadius: ({ nodes }) =>
-        nodes.map(({ name }) => `${name}: fills the database to its quota (keys below drillbook/fill/)`),
+        nodes.map(({ name }) => ({
+          node: name,
+          effect: "fills the database to its quota (keys below drillbook/fill/)",
+        })),
       inject: writeUntilNoSpace,
       symptoms: {
         "nospace-alarm": async (targets, context) =>
@@ -76,9 +80,11 @@ async function probeWriteRejected(
   const probeNode = nodes.at(-1)?.name ?? "";
   await using client = openMemberClient(cluster, probeNode, REPLY_TIMEOUT_MS);
   const { outcome, reason } = await client.put(PROBE_KEY, `${run.runId}/${when}`);
-  if (reason === "no-space") return { seen: true, detail: `${probeNode} rejected a write with NOSPACE` };
 
-  const detail = `a write through ${probeNode} was ${outcome}${reason === null ? "" : ` (${reason})`}`;
+  const host = hostNameOf(run, probeNode);
+  if (reason === "no-space") return { seen: true, detail: `${host} rejected a write with NOSPACE` };
+
+  const detail = `a write through ${host} was ${outcome}${reason === null ? "" : ` (${reason})`}`;
   return { seen: outcome === "acknowledged" ? false : null, detail };
 }
 

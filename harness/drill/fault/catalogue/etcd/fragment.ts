@@ -50,7 +50,10 @@ export const fragment = faultType(
         detection: { kind: "none", reason: "this is planned maintenance, so no alert starts it" },
       },
       blastRadius: ({ nodes }) =>
-        nodes.map(({ name }) => `${name}: writes and deletes keys below drillbook/fill/, compacts all old revisions`),
+        nodes.map(({ name }) => ({
+          node: name,
+          effect: "writes and deletes keys below drillbook/fill/, compacts all old revisions",
+        })),
       inject: async ({ nodes }, context) => {
         const lastRevision = await writeAndDelete(freeBytes, nodes, context);
         await compactEach(nodes, lastRevision, context);

@@ -39,7 +39,7 @@ export const tornWrite = faultType(
       targets,
       drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) =>
-        nodes.map(({ name, process }) => `${name}: kills ${process}, appends half a WAL record`),
+        nodes.map(({ name, process }) => ({ node: name, effect: `kills ${process}, appends half a WAL record` })),
       inject: async ({ nodes }) => {
         await killAll(nodes);
         await Promise.all(nodes.map(appendHalfRecord));

@@ -1,5 +1,6 @@
 /** Corrupts the databases of etcd pods, which then enter CrashLoopBackOff. */
 import { randomFillSync } from "node:crypto";
+import { hostNameOf } from "../../../../core/index.ts";
 import { runOn } from "../../../../sandbox/machine/index.ts";
 import type { ClusterNode } from "../../../../sandbox/store/index.ts";
 import { defineFault } from "../../define-fault.ts";
@@ -83,7 +84,7 @@ export const crashLoop = faultType(
       destroysAllData: countSpared(targets, platform) === 0,
       drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) =>
-        nodes.map((node) => `${node.name}: kills ${node.process}, replaces its database by garbage`),
+        nodes.map((node) => ({ node: node.name, effect: `kills ${node.process}, replaces its database by garbage` })),
       inject: async ({ nodes }) => Promise.all(nodes.map(corruptAndKill)),
       symptoms,
     });
@@ -105,7 +106,8 @@ function podsCrashLoop(staticPods: boolean): Probe {
   return async ({ nodes }, context) =>
     eventually(context, timeoutMs, async () => {
       const waitReasons = await Promise.all(nodes.map(async (node) => podState(node, staticPods, context)));
-      const detail = nodes.map(({ name }, index) => `${name}: ${waitReasons[index] || "not waiting"}`).join(", ");
+      const hosts = nodes.map(({ name }) => hostNameOf(context.run, name));
+      const detail = hosts.map((host, index) => `${host}: ${waitReasons[index] || "not waiting"}`).join(", ");
 
       return { seen: waitReasons.every((reason) => reason.includes("CrashLoopBackOff")), detail };
     });

@@ -37,7 +37,8 @@ export const loseCluster = faultType(
       effect: "all nodes are deleted with their volumes, and an empty cluster takes their place",
       noRestartReason: "the members' machines were deleted",
       choose: describeCluster,
-      blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: deletes the machine with its volumes`),
+      blastRadius: ({ nodes }) =>
+        nodes.map(({ name }) => ({ node: name, effect: "deletes the machine with its volumes" })),
       inject: async (_, { cluster }) => cluster.replace?.(),
       symptoms: {
         "objects-are-gone": async ({ objectIds }, context) =>

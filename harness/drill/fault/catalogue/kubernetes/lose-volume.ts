@@ -69,7 +69,7 @@ export function loseVolume(claim: string): Fault {
     requires: ["kubeadm"],
     noRestartReason: "no member stops",
     choose: async (context) => findVolume(claim, context),
-    blastRadius: ({ folders }) => folders.map(({ node, path }) => `${node.name}: empties ${path}`),
+    blastRadius: ({ folders }) => folders.map(({ node, path }) => ({ node: node.name, effect: `empties ${path}` })),
     inject: async ({ folders }, context) => emptyVolume(claim, folders, context),
     symptoms: {
       "files-are-gone": async ({ files, folders }) => {

@@ -59,7 +59,7 @@ export const fillDisk = faultType(
       },
       drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ nodes }) => [
-        ...nodes.map((node) => `${node.name}: fills the disk with a file`),
+        ...nodes.map((node) => ({ node: node.name, effect: "fills the disk with a file" })),
         "writes keys below drillbook/fill/",
       ],
       inject: async ({ nodes }, context) => fillAndWrite(nodes, writes, context),

@@ -61,7 +61,7 @@ export const loseData = faultType(
       },
       {
         name: "majority-data-lost",
-        title: "Two of three members lose their data",
+        title: "Two of three members lose their data, and a random one survives",
         scope: "majority",
         options: { targets: "majority" },
       },
@@ -104,7 +104,8 @@ export const loseDisks = faultType(
       ...loss,
       id: "disk-loss",
       effect: effectOf(targets, "processes killed, their data and the backups on their machines destroyed"),
-      blastRadius: ({ nodes }) => nodes.map((node) => `${describeDataLoss(node)} and what the backup steps wrote`),
+      blastRadius: ({ nodes }) =>
+        nodes.map((node) => ({ node: node.name, effect: `${describeDataLoss(node)} and what the backup steps wrote` })),
       inject: async (chosen, context) => {
         await loss.inject(chosen, context);
         for (const node of chosen.nodes) {
@@ -127,7 +128,7 @@ function dataLoss(targets: Targets, platform: FaultPlatform): FaultDefinition {
     targets,
     destroysAllData: countSpared(targets, platform) === 0,
     drillDefaults: dataLossDefaults(targets, platform),
-    blastRadius: ({ nodes }) => nodes.map(describeDataLoss),
+    blastRadius: ({ nodes }) => nodes.map((node) => ({ node: node.name, effect: describeDataLoss(node) })),
     inject: async ({ nodes }) => {
       await killAll(nodes);
       await Promise.all(nodes.map(async (node) => destroyData(node, platform)));
@@ -137,7 +138,7 @@ function dataLoss(targets: Targets, platform: FaultPlatform): FaultDefinition {
 }
 
 function describeDataLoss(node: ClusterNode): string {
-  return `${node.name}: kills ${node.process}, deletes ${dataDirsOf(node).join(" and ")}`;
+  return `kills ${node.process}, deletes ${dataDirsOf(node).join(" and ")}`;
 }
 
 function backupPathsOn({ name }: ClusterNode, { backupPaths = [] }: FaultContext): readonly string[] {
@@ -246,10 +247,10 @@ export const loseMachines = faultType(
       destroysAllData: countSpared(targets, platform) === 0,
       drillDefaults: outageDefaults(targets, platform),
       blastRadius: ({ nodes }) =>
-        nodes.map(
-          ({ name }) =>
-            `${name}: deletes the machine with its disk; a new one gets ${newAddresses ? "another" : "its"} address`,
-        ),
+        nodes.map(({ name }) => ({
+          node: name,
+          effect: `deletes the machine with its disk; a new one gets ${newAddresses ? "another" : "its"} address`,
+        })),
       inject: async ({ nodes }, context) => {
         // Kill all these members first, so that none accepts writes while another one's machine is being deleted. The
         // kubelet would start them again.

@@ -66,7 +66,8 @@ const POWER_CUT: FaultDefinition<BootOrder> = {
   hasSlowSymptoms: true,
   drillDefaults: { roles: noRoles, detection: { kind: "none", reason: "the runbook starts once the power is back" } },
   choose: chooseBootOrder,
-  blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: kills all its processes, and boots it`),
+  blastRadius: ({ nodes }) =>
+    nodes.map(({ name }) => ({ node: name, effect: "kills all its processes, and boots it" })),
   inject: async ({ nodes }, { run }) => cycle(nodes, run),
   symptoms: { "machines-have-rebooted": machinesRebooted },
 };
@@ -81,7 +82,8 @@ const WITH_STALE_DATABASE: FaultDefinition<BootOrder> = {
     ...CLUSTER_DOWN,
     recoveryPoint: { kind: "database", description: "what the stale database holds" },
   },
-  blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: rolls back its database, if any, and cuts its power`),
+  blastRadius: ({ nodes }) =>
+    nodes.map(({ name }) => ({ node: name, effect: "rolls back its database, if any, and cuts its power" })),
   inject: async ({ nodes }, context) => {
     await makeDatabasesStale(context);
     await cycle(nodes, context.run);

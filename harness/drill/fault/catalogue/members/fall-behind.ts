@@ -68,8 +68,8 @@ export const fallBehind = faultType(
       },
       drillDefaults: CLUSTER_DOWN,
       blastRadius: ({ node, others }) => [
-        `${node.name}: ends ${node.process} first (${stopMode})`,
-        ...others.map(({ name, process }) => `${name}: ends ${process} later (${othersStopMode})`),
+        { node: node.name, effect: `ends ${node.process} first (${stopMode})` },
+        ...others.map(({ name, process }) => ({ node: name, effect: `ends ${process} later (${othersStopMode})` })),
         ...(needsBulkWrites ? [`writes keys below ${FILLER_PREFIX}`] : []),
       ],
       inject: async ({ node, others }, context) => {

@@ -1,6 +1,6 @@
 /** Sudden, permanent loss of a majority: either its data is gone or its machines stay off. */
 import { z } from "zod";
-import { DrillError } from "../../../../core/index.ts";
+import { DrillError, hostNameOf } from "../../../../core/index.ts";
 import {
   dataDirsOf,
   initialMembersOf,
@@ -10,7 +10,15 @@ import {
 import { defineFault } from "../../define-fault.ts";
 import { ONE_SURVIVOR } from "../../drill-defaults.ts";
 import { faultType } from "../../fault-type.ts";
-import type { ChosenTargets, FaultContext, Observation, Probe, ProbeContext, SingleTarget } from "../../fault.ts";
+import type {
+  BlastRadius,
+  ChosenTargets,
+  FaultContext,
+  Observation,
+  Probe,
+  ProbeContext,
+  SingleTarget,
+} from "../../fault.ts";
 import {
   dataDirectoriesGone,
   eventually,
@@ -49,7 +57,7 @@ export const loseMajority = faultType(
     disasters: [
       {
         name: "quorum-loss",
-        title: "Two of three members are lost",
+        title: "Two of three members lose their data, and the leader survives",
         scope: "majority",
         options: { survivor: "leader" },
       },
@@ -95,13 +103,13 @@ export const loseMajority = faultType(
   },
 );
 
-function blastRadiusOfLoss({ first, lagControl, nodes, survivor }: MajorityTargetsWithConfig): readonly string[] {
+function blastRadiusOfLoss({ first, lagControl, nodes, survivor }: MajorityTargetsWithConfig): BlastRadius {
   const lines = nodes.map((node) => {
     const copyNote = node === first ? " (a copy is kept, to check that old data cannot rejoin)" : "";
-    return `${node.name}: kills ${node.process}, deletes ${dataDirsOf(node).join(" and ")}${copyNote}`;
+    return { node: node.name, effect: `kills ${node.process}, deletes ${dataDirsOf(node).join(" and ")}${copyNote}` };
   });
   if (lagControl !== null) {
-    lines.push(`${survivor.name}: stops ${survivor.process} (SIGSTOP) until the others are gone`);
+    lines.push({ node: survivor.name, effect: `stops ${survivor.process} (SIGSTOP) until the others are gone` });
   }
 
   return lines;
@@ -151,9 +159,10 @@ export const powerOffMajority = faultType(
       drillDefaults: ONE_SURVIVOR,
       choose: (context) => chooseMajority(survivor, context),
       blastRadius: ({ nodes }) =>
-        nodes.map(
-          ({ name, process }) => `${name}: kills ${process}, which comes back with its data at the end of the drill`,
-        ),
+        nodes.map(({ name, process }) => ({
+          node: name,
+          effect: `kills ${process}, which comes back with its data at the end of the drill`,
+        })),
       oldData: ({ nodes }) => ({ kind: "in-place", nodes: nodes.map(({ name }) => name) }),
       inject: async ({ nodes }) => killAll(nodes),
       symptoms: { ...quorumLossSymptoms(STEP_DOWN_MARGIN_MS), "target-processes-are-gone": processesGone },
@@ -190,11 +199,11 @@ function chooseMajority(selector: SingleTarget, context: FaultContext): Majority
 
   const targets = { ...selection, nodes, first, survivor };
   if (selection.role === undefined) {
-    return { ...targets, rationale: `${survivor.name} is left (${selection.rationale})` };
+    return { ...targets, rationale: `one member is left (${selection.rationale})` };
   }
 
   const role = selector === "leader" ? "leader" : "follower";
-  return { ...targets, rationale: `the ${role} ${survivor.name} is left` };
+  return { ...targets, rationale: `the ${role} is left` };
 }
 
 /**
@@ -219,13 +228,14 @@ function quorumLossSymptoms(marginMs: number): Readonly<Record<string, Probe<Maj
   };
 }
 
-async function probeNoLeader({ name }: ClusterNode, { cluster }: ProbeContext): Promise<Observation> {
+async function probeNoLeader({ name }: ClusterNode, { cluster, run }: ProbeContext): Promise<Observation> {
+  const host = hostNameOf(run, name);
   const { answered, leaderId, memberId, reason } = await cluster.status(name, { timeoutMs: STATUS_TIMEOUT_MS });
   if (!answered || memberId === null) {
-    return { seen: null, detail: `${name} does not answer (${reason ?? "in part only"})` };
+    return { seen: null, detail: `${host} does not answer (${reason ?? "in part only"})` };
   }
 
-  if (leaderId === null) return { seen: true, detail: `${name} answers and has no leader` };
+  if (leaderId === null) return { seen: true, detail: `${host} answers and has no leader` };
 
-  return { seen: false, detail: `${name} names ${leaderId} as its leader` };
+  return { seen: false, detail: `${host} names ${leaderId} as its leader` };
 }

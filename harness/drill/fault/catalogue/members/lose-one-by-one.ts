@@ -48,11 +48,11 @@ export const loseOneByOne = faultType(
         const randomlyRankedNodes = cluster.nodes.map((node) => ({ node, rank: random.next() }));
         const nodes = randomlyRankedNodes.toSorted((a, b) => a.rank - b.rank).map(({ node }) => node);
 
-        return { nodes, rationale: `all, in the order of the seed: ${nodes.map(({ name }) => name).join(", ")}` };
+        return { nodes, rationale: "all; the seed chose this order" };
       },
       drillDefaults: CLUSTER_DOWN,
       blastRadius: ({ nodes }) =>
-        nodes.map(({ name, process }) => `${name}: kills ${process}, starts it again at the end`),
+        nodes.map(({ name, process }) => ({ node: name, effect: `kills ${process}, starts it again at the end` })),
       inject: killAndMeasure,
       temporary: { forMs: ALL_MEMBERS_DOWN_MS },
       lift: async ({ nodes }) => startAll(nodes),

@@ -102,7 +102,10 @@ describe("arming", () => {
 
     expect(armed.targets).toEqual(["n1", "n3"]);
     expect(armed.blastRadius).toHaveLength(2);
-    expect(armed.blastRadius[0]).toContain("n1: kills etcd, deletes /var/lib/etcd");
+    expect(armed.blastRadius[0]).toEqual({
+      node: "n1",
+      effect: expect.stringContaining("kills etcd, deletes /var/lib/etcd"),
+    });
     expect(entries).toMatchObject([{ kind: "fault", event: "armed", targets: ["n1", "n3"] }]);
   });
 
@@ -189,7 +192,7 @@ describe("a stale survivor", () => {
     const armed = await armFault(stalest, { cluster, run, recorder, statuses: HEALTHY });
     expect(armed.targets).toContain("n1");
     expect(armed.targets).toHaveLength(2);
-    expect(armed.blastRadius.at(-1)).toContain("SIGSTOP");
+    expect(armed.blastRadius.at(-1)).toHaveProperty("effect", expect.stringContaining("SIGSTOP"));
 
     const injected = armed.inject();
     await clock.advance(3000);

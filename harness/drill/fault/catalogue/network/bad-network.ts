@@ -57,7 +57,7 @@ export const badNetwork = faultType(
       needs: ["network-faults", isLossy ? "packet-loss" : "bandwidth"],
       targets,
       drillDefaults: degradationDefaults(targets, platform),
-      blastRadius: ({ nodes }) => nodes.map(({ name }) => `${name}: its network (${impairmentLabel})`),
+      blastRadius: ({ nodes }) => nodes.map(({ name }) => ({ node: name, effect: `its network (${impairmentLabel})` })),
       inject: async ({ nodes }) => setImpairment(nodes, impairment),
       temporary,
       lift: async ({ nodes }) => setImpairment(nodes, null),

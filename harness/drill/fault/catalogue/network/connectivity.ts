@@ -1,5 +1,5 @@
 /** Probes which nodes can connect to each other. */
-import { commandFromFile } from "../../../../core/index.ts";
+import { commandFromFile, hostNameOf } from "../../../../core/index.ts";
 import { runOn } from "../../../../sandbox/machine/index.ts";
 import type { ClusterNode } from "../../../../sandbox/store/index.ts";
 import type { Observation, Probe, ProbeContext } from "../../fault.ts";
@@ -30,7 +30,9 @@ export function noConnectionProbe(side: keyof Link): Probe {
       .flatMap(({ outboundLinks }) => outboundLinks)
       .filter((link) => nodes.includes(link[side]));
 
-    const labels = workingLinks.map(({ from, to }) => `${from.name} to ${to.name}`);
+    const labels = workingLinks.map(({ from, to }) =>
+      [from, to].map(({ name }) => hostNameOf(context.run, name)).join(" to "),
+    );
     return { seen: workingLinks.length === 0, detail: `connections were made: ${labels.join(", ") || "none"}` };
   };
 }

@@ -3,6 +3,7 @@
  * read the routes or neighbour tables that the fault changed.
  */
 import { z } from "zod";
+import { hostNameOf } from "../../../../core/index.ts";
 import type { ClusterNode } from "../../../../sandbox/store/index.ts";
 import { halfOpenProbe, noConnectionProbe, type Link } from "./connectivity.ts";
 import { defineFault } from "../../define-fault.ts";
@@ -68,7 +69,7 @@ export const partition = faultType(
       },
       drillDefaults: degradationDefaults(targets, platform),
       blastRadius: ({ cutLinks }) =>
-        cutLinks.map(({ from, to }) => `${from.name}: drops what it sends to ${to.name} (${cutMode})`),
+        cutLinks.map(({ from, to }) => ({ node: from.name, effect: `drops what it sends to ${to.name} (${cutMode})` })),
       inject: async ({ cutLinks }) =>
         Promise.all(cutLinks.map(async ({ from, to }) => from.machine.network.cut(to.machine.address, cutMode))),
       temporary,
@@ -112,9 +113,10 @@ const STATUS_TIMEOUT_MS = 500;
 const probeNoLeader: Probe = async (_targets, context) =>
   eventually(context, maxElectionMs(context, STEP_DOWN_MARGIN_MS), async () => {
     const statuses = await statusesOf(context.cluster.nodes, context, { timeoutMs: STATUS_TIMEOUT_MS });
-    const leaderReports = statuses.map(({ leaderId, memberId, node }) =>
-      memberId === null ? `${node} does not answer` : `${node} names ${leaderId ?? "nobody"}`,
-    );
+    const leaderReports = statuses.map(({ leaderId, memberId, node }) => {
+      const host = hostNameOf(context.run, node);
+      return memberId === null ? `${host} does not answer` : `${host} names ${leaderId ?? "nobody"}`;
+    });
 
     const hasSilentMember = statuses.some(({ memberId }) => memberId === null);
     const seen = hasSilentMember ? null : statuses.every(({ leaderId }) => leaderId === null);

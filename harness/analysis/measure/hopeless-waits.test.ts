@@ -1,0 +1,92 @@
+import { expect, test } from "vitest";
+import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { entriesOf, type LedgerEntry } from "../../ledger/index.ts";
+import {
+  addMembershipEvidence,
+  isRefusedByAllPeers,
+  isStartEntry,
+  NO_MEMBERSHIP_EVIDENCE,
+  staysTooSmall,
+  type StartEntry,
+} from "./hopeless-waits.ts";
+
+const NODES = [1, 2, 3].map((number) => ({ name: `n${number}`, address: `10.0.0.${number}` }));
+const STEP_START_MS = 1000;
+
+interface Member {
+  readonly clusterId?: string;
+  readonly startedAtMs?: number;
+  readonly mismatchAtMs?: number;
+  readonly peerUrls?: readonly string[];
+  readonly settings?: object;
+  readonly laterEvent?: string;
+}
+
+/** By default, the step has started the member in a cluster of its own, and its log shows that. */
+function memberOn(node: string, member: Member = {}): readonly StartEntry[] {
+  const {
+    clusterId = `cluster-of-${node}`,
+    laterEvent,
+    mismatchAtMs = 7000,
+    settings = {},
+    startedAtMs = 1100,
+  } = member;
+  const { peerUrls = ["https://10.0.0.1:2380", "https://10.0.0.2:2380", "https://n3:2380"] } = member;
+  const process = { kind: "process", node, process: "etcd" };
+
+  return [
+    { ...process, event: "started", atMs: startedAtMs },
+    { kind: "member-state", node, process: "etcd", settings, data: { peerUrls } },
+    { kind: "cluster-id-mismatch", node, atMs: mismatchAtMs, clusterId },
+    ...(laterEvent === undefined ? [] : [{ ...process, event: laterEvent, atMs: 8000 }]),
+  ] as StartEntry[];
+}
+
+test.for<[string, Readonly<Record<string, Member | null>>, boolean]>([
+  ["each member has a cluster of its own", {}, true],
+  ["its two peers share another cluster", { n2: { clusterId: "other" }, n3: { clusterId: "other" } }, true],
+  ["one peer is in its cluster", { n2: { clusterId: "cluster-of-n1" } }, false],
+  ["a peer is yet to start", { n3: null }, false],
+  ["a peer has exited, and may start with other data", { n3: { laterEvent: "exited" } }, false],
+  ["a peer has started again since its mismatch", { n3: { laterEvent: "started" } }, false],
+  ["a peer's mismatch may come from its previous process", { n3: { mismatchAtMs: 1500 } }, false],
+  ["it has not logged a mismatch since its start", { n1: { mismatchAtMs: 500 } }, false],
+  ["an earlier step has started it", { n1: { startedAtMs: 500 } }, false],
+  ["it drops its peers", { n1: { settings: { "force-new-cluster": "true" } } }, false],
+  ["it lists no peer", { n1: { peerUrls: ["https://10.0.0.1:2380"] } }, false],
+  ["it lists an unknown peer", { n1: { peerUrls: ["https://n1:2380", "https://n2:2380", "https://x:2380"] } }, false],
+])("decides whether all peers refuse a member if %s", ([, changes, isRefused]) => {
+  const entries = NODES.flatMap(({ name }) => (changes[name] === null ? [] : memberOn(name, changes[name])));
+
+  expect(isRefusedByAllPeers({ entries, nodes: NODES }, "n1", STEP_START_MS)).toBe(isRefused);
+});
+
+test("finds the refusal in a real run with a token for each member", async () => {
+  const ledger = await readRecording("script.restore.token-per-member");
+  const nodes = entriesOf(ledger, "node").map(({ address, node }) => ({ name: node, address }));
+  const runbookEndMs = entriesOf(ledger, "runbook").at(-1)?.atMs ?? 0;
+  const entries = ledger.entries.filter(isStartEntry).filter(({ atMs }) => atMs < runbookEndMs);
+
+  expect(isRefusedByAllPeers({ entries, nodes }, "etcd-1", 0)).toBe(true);
+});
+
+const WAIT = { kind: "phase", phase: "convergence" };
+
+/** One member lists this many members, and another does not answer. */
+function probeListing(memberCount: number | null): object {
+  const members = memberCount === null ? null : Array.from({ length: memberCount }, () => ({}));
+  return { kind: "cluster-probe", statuses: [{ members }, { members: null }] };
+}
+
+test.for<[string, readonly object[], boolean]>([
+  ["the runbook has restored one of three members", [probeListing(3), WAIT, probeListing(1)], true],
+  ["a timer has run", [{ kind: "background-job", startedBy: "timer" }, WAIT, probeListing(1)], true],
+  ["all members are listed, although one is down", [WAIT, probeListing(3)], false],
+  ["no member answers", [WAIT, probeListing(null)], false],
+  ["an earlier list had all members", [WAIT, probeListing(3), probeListing(1)], false],
+  ["a step's job may still add members", [{ kind: "background-job", startedBy: "step" }, WAIT, probeListing(1)], false],
+])("decides whether the cluster stays too small if %s", ([, entries, isTooSmall]) => {
+  const evidence = (entries as readonly LedgerEntry[]).reduce(addMembershipEvidence, NO_MEMBERSHIP_EVIDENCE);
+
+  expect(staysTooSmall(evidence, 3)).toBe(isTooSmall);
+});

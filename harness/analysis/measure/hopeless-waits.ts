@@ -1,0 +1,98 @@
+/** Decides during a drill that a wait cannot succeed, so that it can end sooner. If in doubt, the wait goes on. */
+import type { EntryOf, LedgerEntry } from "../../ledger/index.ts";
+
+/** Logs are read twice a second, so an earlier line may come from the member's previous process. */
+const LOG_DELAY_MS = 2000;
+
+const START_KINDS = ["process", "member-state", "cluster-id-mismatch"] as const;
+
+/** An entry that `isRefusedByAllPeers` reads. */
+export type StartEntry = EntryOf<(typeof START_KINDS)[number]>;
+
+/** What is known about the members' starts. */
+export interface StartEvidence {
+  readonly nodes: readonly { readonly name: string; readonly address: string }[];
+  readonly entries: readonly StartEntry[];
+}
+
+/** Whether `isRefusedByAllPeers` needs this entry. */
+export function isStartEntry(entry: LedgerEntry): entry is StartEntry {
+  return START_KINDS.some((kind) => kind === entry.kind);
+}
+
+/**
+ * Whether a member that was started after `sinceMs` cannot get a quorum, because all other members in its database run
+ * in other clusters. A running member never changes its cluster ID.
+ */
+export function isRefusedByAllPeers({ entries, nodes }: StartEvidence, node: string, sinceMs: number): boolean {
+  const own = refusedMemberOn(entries, node);
+  if (own === undefined || own.startedAtMs < sinceMs) return false;
+
+  // With this setting, the member drops the peers that its database lists.
+  if ("force-new-cluster" in own.state.settings) return false;
+
+  const listedNodes = (own.state.data?.peerUrls ?? []).map((url) => nodeAt(nodes, url));
+  const peers = listedNodes.filter((listed) => listed !== node);
+
+  const isInOtherCluster = (peer: string | undefined): boolean => {
+    const member = peer === undefined ? undefined : refusedMemberOn(entries, peer);
+    return member !== undefined && member.clusterId !== own.clusterId;
+  };
+  return peers.length > 0 && peers.every(isInOtherCluster);
+}
+
+interface RefusedMember {
+  readonly startedAtMs: number;
+  readonly clusterId: string;
+  readonly state: EntryOf<"member-state">;
+}
+
+/** Undefined unless the node's member runs, and has logged a cluster ID mismatch since its start. */
+function refusedMemberOn(entries: readonly StartEntry[], node: string): RefusedMember | undefined {
+  const ownEntries = entries.filter((entry) => entry.node === node);
+  const state = ownEntries.findLast((entry) => entry.kind === "member-state");
+  if (state === undefined) return undefined;
+
+  const processEvents = ownEntries.filter((entry) => entry.kind === "process");
+  const lastEvent = processEvents.findLast(({ process }) => process === state.process);
+  if (lastEvent?.event !== "started") return undefined;
+
+  const mismatch = ownEntries.findLast((entry) => entry.kind === "cluster-id-mismatch");
+  if (mismatch === undefined || mismatch.atMs < lastEvent.atMs + LOG_DELAY_MS) return undefined;
+
+  return { startedAtMs: lastEvent.startedAtMs ?? lastEvent.atMs, clusterId: mismatch.clusterId, state };
+}
+
+function nodeAt(nodes: StartEvidence["nodes"], peerUrl: string): string | undefined {
+  const host = URL.parse(peerUrl)?.hostname;
+  return nodes.find(({ address, name }) => address === host || name === host)?.name;
+}
+
+/** What the entries so far say about the size of the cluster after the runbook. */
+export interface MembershipEvidence {
+  /** The longest member list that any member has reported in the current phase. 0 if none has answered. */
+  readonly mostMembers: number;
+  /** Whether a step has started a background job, which may still add a member. */
+  readonly hasBackgroundJob: boolean;
+}
+
+/** The evidence before the first entry. */
+export const NO_MEMBERSHIP_EVIDENCE: MembershipEvidence = { mostMembers: 0, hasBackgroundJob: false };
+
+/** Adds the ledger's next entry to the evidence. */
+export function addMembershipEvidence(evidence: MembershipEvidence, entry: LedgerEntry): MembershipEvidence {
+  if (entry.kind === "phase") return { ...evidence, mostMembers: 0 };
+  if (entry.kind === "background-job" && entry.startedBy === "step") return { ...evidence, hasBackgroundJob: true };
+  if (entry.kind !== "cluster-probe") return evidence;
+
+  const memberCounts = entry.statuses.map(({ members }) => members?.length ?? 0);
+  return { ...evidence, mostMembers: Math.max(evidence.mostMembers, ...memberCounts) };
+}
+
+/**
+ * Whether the runbook has left the cluster with too few members to count as recovered. This holds only where nothing but
+ * the runbook adds members, as on kubeadm. A listed member that is down may still come back.
+ */
+export function staysTooSmall({ hasBackgroundJob, mostMembers }: MembershipEvidence, voters: number): boolean {
+  return mostMembers > 0 && mostMembers < voters && !hasBackgroundJob;
+}
