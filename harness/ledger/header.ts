@@ -372,14 +372,19 @@ export type CodeForm = Infer<typeof codeForm>;
 const waiver = z.strictObject({
   /**
    * - `other-variant`: the command's `if` excludes it from this drill.
+   * - `reordered`: it runs in another order than the runbook has. `command` then also has the plan's reason.
    * - `replaced`: the plan supplies the command.
    * - `substituted`: the plan replaces literal text in all commands. `command` then has both texts.
    */
-  how: z.enum(["skipped", "other-variant", "replaced", "substituted", "may-fail", "must-fail", "retried"]),
+  how: z.enum(["skipped", "other-variant", "replaced", "substituted", "may-fail", "must-fail", "retried", "reordered"]),
   command: authored,
 });
 /** A command of the runbook that need not succeed as it is written, because the plan says so. */
 export type Waiver = Infer<typeof waiver>;
+
+const reorderedEntry = z.strictObject({ line: id, reason: authored });
+/** A block or paragraph that runs in another order than the runbook has, with the plan's reason. */
+export type ReorderedEntry = Infer<typeof reorderedEntry>;
 
 const mappedHost = z.strictObject({ name: authored, machine: authored });
 /** One of the user's host names, and the node or role that stands for it. */
@@ -416,6 +421,8 @@ const runbook = z.strictObject({
       exceptions: z.array(
         z.strictObject({ line: id, how: z.enum(["replaced", "skipped"]), quote: authored, answer: authored }),
       ),
+      /** Ledgers of 0.7.0 and earlier have none. */
+      reordered: z.array(reorderedEntry).exactOptional(),
       skippedSections: z.array(authored),
       /** Includes the commands of the skipped sections. Ledgers of 0.6.0 and earlier have none. */
       waivers: z.array(waiver).exactOptional(),

@@ -4,6 +4,7 @@ export {
   download,
   DURATION_SCHEMA,
   NotCachedError,
+  outputNameOf,
   parsePlan,
   readSource,
   type Entry,
@@ -14,6 +15,7 @@ export { SAME_SHELL, type Plan } from "./plan/plan.ts";
 export { ask, locationIn, type Question } from "./plan/question.ts";
 export { resolvePlan } from "./plan/resolve.ts";
 export type { PlannedCommand } from "./plan/planned-command.ts";
+export { blocksOfSection, ignoredLinesOf, type RunbookText } from "./plan/skipped-text.ts";
 export { withScriptInlined } from "./plan/step-script.ts";
 export { ETCDCTL_VARIABLES, earlyStartLinesOf, isInVariant, runbookFromPlan, takesBackup } from "./plan/steps.ts";
 export { mappedHostsOf } from "./plan/mapped-hosts.ts";

@@ -63,7 +63,7 @@ export interface RunbookStep extends Pick<
   /** The step's last line of output names the cluster that later steps run on. */
   readonly namesCluster: boolean;
   /** Set if the step saves its output under a name. `printScript` fetches that output from the step's shell. */
-  readonly savedOutput?: { readonly name: string; readonly printScript: string };
+  readonly savedOutput?: { readonly name: string; readonly pattern?: string; readonly printScript: string };
   /** The names of the saved outputs that `text` has as `{{NAME}}`. */
   readonly usedOutputs?: readonly string[];
   /** Set for Drillbook's own snapshot, which has a shell of its own with all variables. */

@@ -23,6 +23,7 @@ const ALLOWANCES = {
   "may-fail": (command) => `New or changed command with mayFail: ${command}`,
   "must-fail": (command) => `New or changed command that is expected to fail: ${command}`,
   retried: (command) => `New or changed command that is retried: ${command}`,
+  reordered: (command) => `New or changed command that runs out of the runbook's order: ${command}`,
 } satisfies Sentences;
 
 /** Each kind of requirement, with the sentence that reports its removal. */

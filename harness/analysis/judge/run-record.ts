@@ -11,12 +11,12 @@ const ms = z.number();
 const count = z.int().nonnegative();
 
 const CONCESSION = z.object({
-  kind: z.enum(["allowed", "tolerated", "skipped"]),
+  kind: z.enum(["allowed", "tolerated", "skipped", "reordered"]),
   /** The check, line or section. Unlike the text, it is the same in all runs of a drill. */
   subject: text,
   text,
 });
-/** Something that a run has allowed, tolerated or skipped. Every summary shows those of its passes. */
+/** Something that a run has allowed, tolerated, skipped or reordered. Every summary shows those of its passes. */
 export type Concession = z.infer<typeof CONCESSION>;
 
 /** New fields must be optional, because a history keeps the records of older releases. */

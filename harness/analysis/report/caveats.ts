@@ -4,7 +4,7 @@ import { figuresOf, type DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { inspectionMsSince } from "../measure/index.ts";
 import { applicationHintsOf } from "./application.ts";
-import { describeToleratedFailures, describeWaitingStarts } from "./departures.ts";
+import { describeReordered, describeToleratedFailures, describeWaitingStarts } from "./departures.ts";
 import type { Fact } from "./facts.ts";
 import { toSentence } from "./format.ts";
 import { sandboxHintsOf } from "./hints.ts";
@@ -54,6 +54,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...inPassWithDepartures("commands", isCoverageKnown ? describeStepCoverage(ledger) : []),
     ...inPass("commands", describeWaitingStarts(ledger)),
     ...always("commands", describeSkippedPlays(ledger)),
+    ...always("reordered", describeReordered(ledger)),
     ...always("tolerated", toleratedFailures),
     ...inPass("allowed", allowances),
     ...inPass("environment", [describeEnvironment(ledger, result)]),

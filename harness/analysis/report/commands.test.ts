@@ -6,6 +6,7 @@ import { entriesOf, hostName, type Ledger, type StepEntry } from "../../ledger/i
 import { resolvePlan, runbookFromPlan, type RunEnv } from "../../runbook/index.ts";
 import { judge } from "../judge/index.ts";
 import { commandsOf } from "./commands.ts";
+import { concessionsOf, summarizeConcessions } from "./concessions.ts";
 import { renderJunit } from "./junit.ts";
 import { runReport } from "./run-report.ts";
 import { describeStepCoverage } from "./steps.ts";
@@ -71,7 +72,7 @@ test("neither counts Drillbook's snapshot nor lists it as a replacement", () => 
 const BLOCK = { block: "rm a", on: "each member" };
 
 test.each([
-  ["a repeat", { steps: [BLOCK, { text: "Repeat", repeat: "Restore" }] }, "3 of 3 commands ran as written."],
+  ["a second run", { steps: [BLOCK, BLOCK] }, "3 of 3 commands ran as written."],
   ["a skip", { steps: [BLOCK, { command: "rm b", skip: "no" }] }, "2 of 3 commands ran as written (1 skipped)."],
   [
     "a replaced block",
@@ -85,6 +86,15 @@ test.each([
   ],
 ])("counts each command once with %s", (_what, plan, expected) => {
   expect(describeStepCoverage(runOf("rm a\necho $?\nrm b", plan)).join(" ")).toBe(expected);
+});
+
+test("shows an entry that is out of order in the verdict and in summaries", () => {
+  const ledger = runOf("rm a", { steps: [{ text: "Repeat", on: "n1", run: "ls", reason: "it says first" }, BLOCK] });
+  const result = judge(ledger);
+  const phrase = "line 5 runs out of the runbook's order (it says first)";
+
+  expect(renderVerdict(runReport(ledger, result), { color: false, reportFile: null })).toContain(phrase);
+  expect(summarizeConcessions([concessionsOf(ledger, result)])).toContain(`Reordered: ${phrase}`);
 });
 
 test("does not present a function's template as the executed command", () => {

@@ -2,7 +2,7 @@
 import { plural, unique } from "../../core/index.ts";
 import type { Concession, DrillResult } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
-import { describeToleratedFailures } from "./departures.ts";
+import { describeReordered, describeToleratedFailures } from "./departures.ts";
 import { capitalize } from "./format.ts";
 import { describeSkippedPlays } from "./steps.ts";
 
@@ -15,8 +15,9 @@ export function concessionsOf(ledger: Ledger, result: DrillResult): Concession[]
   );
   const retries = describeRetries(ledger).map((text): Concession => ({ kind: "tolerated", subject: text, text }));
   const skips = describeSkips(ledger).map((text): Concession => ({ kind: "skipped", subject: text, text }));
+  const reordered = describeReordered(ledger).map((text): Concession => ({ kind: "reordered", subject: text, text }));
 
-  return [...allowances, ...describeToleratedFailures(ledger, result), ...retries, ...skips];
+  return [...allowances, ...describeToleratedFailures(ledger, result), ...retries, ...skips, ...reordered];
 }
 
 function describeRetries(ledger: Ledger): readonly string[] {

@@ -1,4 +1,5 @@
-/** Where a drill continued although a command had failed, or had not finished. */
+/** Where a drill continued although a command had failed or had not finished, and where it left the runbook's order. */
+import { unique } from "../../core/index.ts";
 import type { Concession, DrillResult } from "../judge/index.ts";
 import { entriesOf, listHosts, type Ledger } from "../../ledger/index.ts";
 import { plainText } from "./plain-text.ts";
@@ -31,4 +32,10 @@ export function describeToleratedFailures(
     const text = error === undefined ? sentence : `${sentence}: "${plainText(error)}"`;
     return { kind: "tolerated", subject: line, text };
   });
+}
+
+/** One phrase for each block or paragraph that the plan runs in another order than the runbook has. */
+export function describeReordered({ header }: Ledger): readonly string[] {
+  const entries = header.runbook?.plan?.reordered ?? [];
+  return unique(entries.map(({ line, reason }) => `line ${line} runs out of the runbook's order (${reason})`));
 }

@@ -5,6 +5,7 @@ import {
   describeMachines,
   earlyStartLinesOf,
   blocksOf,
+  outputNameOf,
   stripMarkup,
   type Block,
   type Plan,
@@ -38,7 +39,8 @@ function commandOf({ block, command, entry, how, quote }: PlannedCommand): strin
   for (const field of ["parallel", "expect", "if", "timeout", "retry"] as const) {
     if (entry[field] !== undefined) marks.push(`${field}: ${entry[field]}`);
   }
-  if (entry.saveOutput !== undefined) marks.push(`saves its output as {{${entry.saveOutput}}}`);
+  if (entry.saveOutput !== undefined) marks.push(`saves its output as {{${outputNameOf(entry)}}}`);
+  if (typeof entry.saveOutput === "object") marks.push(`pattern: ${entry.saveOutput.pattern}`);
   if (entry.mayFail === true) marks.push("may fail");
   if (entry.readOnly === true) marks.push("read-only");
 
@@ -86,8 +88,10 @@ export function planListing(
 
 function formatBlock(plannedCommands: readonly PlannedCommand[], context: Context): readonly string[] {
   const block = context.blocks.find(({ line }) => line === plannedCommands[0]?.block);
-  const repeat = context.blocks.find(({ line }) => line === plannedCommands[0]?.repeatedAt);
-  const lines = [...introductionOf(repeat ?? block, context)];
+  const lines = [...introductionOf(block, context)];
+
+  const reason = plannedCommands[0]?.entry.reason;
+  if (reason !== undefined) lines.push(`${INDENT}→ out of the runbook's order: ${reason}`);
 
   let comments = block === undefined ? [] : commentsOf(block, plannedCommands);
   let currentHosts: string | undefined;

@@ -16,10 +16,11 @@ import {
   findMissingImports,
   blockOf,
   blocksOf,
+  ignoredLinesOf,
   snippetsOf,
   type Code,
   type PlannedCommand,
-  type RunbookSource,
+  type RunbookText,
 } from "../../runbook/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import { storeOf, STORES } from "../../sandbox/store/index.ts";
@@ -33,12 +34,13 @@ export interface Mistakes {
   readonly checkedWith: string | null;
 }
 
-/** Checks all commands of the text. Those that the plan runs have its values. */
+/** Checks the text, except for comments and what the plan skips. The commands that the plan runs have its values. */
 export async function findMistakesInMarkdown(
-  { file, text }: Pick<RunbookSource, "file" | "text">,
+  source: RunbookText,
   plannedCommands: readonly PlannedCommand[],
   drill: Drill | null,
 ): Promise<Mistakes> {
+  const { file, text } = source;
   const ownCommands = plannedCommands.filter(({ isOwnText }) => isOwnText);
   const plannedByLine = new Map(ownCommands.map(({ command, line }) => [line, command]));
 
@@ -51,7 +53,10 @@ export async function findMistakesInMarkdown(
     return [...findEtcdCalls({ file, calls }), ...findEtcdCallsInProse(text, file)];
   });
   const mistakes = withinLimits(file, () => lint(text, file, blocks, plannedCommands, factsOf(drill)));
-  return withUnknownCommands(mistakes, etcdCalls, drill);
+
+  const isIgnored = withinLimits(file, () => ignoredLinesOf(source, plannedCommands));
+  const isReported = ({ line }: { readonly line: number }): boolean => !isIgnored(line);
+  return withUnknownCommands(mistakes.filter(isReported), etcdCalls.filter(isReported), drill);
 }
 
 /** Also checks the files that a playbook includes, if they may be printed. */

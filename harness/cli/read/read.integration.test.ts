@@ -176,12 +176,3 @@ test.each(["values: &a { a: b }\nmachines: *a", "machines: &a { a: b }\nvalues: 
     expect(readFileSync(at("r.plan.yaml"), "utf8")).toContain("<name>");
   },
 );
-
-test("refuses a plan whose repeats exceed the limit of commands", async () => {
-  const repeats = "- { text: Again, repeat: Stop }\n".repeat(60);
-  writeFileSync(at("r.md"), `# Stop\n${sh("oc a\n".repeat(10))}Again.`);
-  writeFileSync(at("r.plan.yaml"), `runbook: r.md\nsteps:\n- { block: oc, on: workstation }\n${repeats}`);
-
-  expect(await drillbook("read", "r.md")).toBe(2);
-  expect(terminal().out()).toMatch(/r\.plan\.yaml:\d+: .*more than 500 commands/);
-});

@@ -1,5 +1,6 @@
 /** Checks where a call expects etcd's data and settings. */
 import { wordsOf } from "../commands/calls.ts";
+import { withoutComments } from "../commands/lines.ts";
 import { programOf, redirectedFilesOf, type ProgramCall } from "../commands/list-calls.ts";
 import { createsPath, dataDirsIn } from "../commands/mentions.ts";
 import { severityOf, type RuleContext, type Hits } from "./rule.ts";
@@ -19,7 +20,7 @@ export function* checkAppends(call: ProgramCall, { calls, env: { files = [], inv
 
 export function* checkSettings(call: ProgramCall, { env: { dataDir, member }, text }: RuleContext): Hits {
   const severity = severityOf(call.isCertain);
-  const content = `${call.text}\n${call.data}`;
+  const content = withoutComments(`${call.text}\n${call.data}`);
 
   const subject = dataDirsIn(content).find((path) => path !== dataDir);
   const isShared = Object.values(member?.pathsByNode ?? {}).every((paths) => paths.dataDir === dataDir);

@@ -247,7 +247,17 @@ function commandsOf(code: Code): readonly Omit<Lines, "lastLine">[] {
 export function blockOf(code: Code): Block {
   const comment = code.form === "playbook" ? "on each host" : "";
   const commands = commandsOf(code).map(({ line, text }) => ({ line, text, comment, host: null }));
-  return { kind: "code", line: 1, text: code.text, commands, output: [], headings: [], items: [], tab: null };
+  return {
+    kind: "code",
+    line: 1,
+    text: code.text,
+    commands,
+    output: [],
+    comments: [],
+    headings: [],
+    items: [],
+    tab: null,
+  };
 }
 
 /** The commands, without what they only print. */

@@ -71,3 +71,11 @@ export function looksLikeOutput(line: string): boolean {
 export function isTableHeader(line: string): boolean {
   return /^\s*(?:[A-Z][A-Z-]+(?:\s+|$)){2,}$/.test(line);
 }
+
+const QUOTED = String.raw`"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|\\.`;
+const QUOTED_OR_COMMENT = new RegExp(String.raw`(${QUOTED})|(?<!\S)#(?!!).*`, "g");
+
+/** Removes the comments of a command, and those of the settings in its here-document. The lines keep their numbers. */
+export function withoutComments(text: string): string {
+  return text.replaceAll(QUOTED_OR_COMMENT, "$1");
+}

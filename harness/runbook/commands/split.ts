@@ -16,6 +16,8 @@ export interface Command {
 export interface BlockContent {
   readonly commands: readonly Command[];
   readonly output: readonly Command[];
+  /** The lines between the commands that have only a comment. */
+  readonly comments: readonly Command[];
 }
 
 /** Matches the placeholders `<name>` in any script, `<<NAME>>` and `{{ name }}`. */
@@ -35,16 +37,18 @@ export function commandsOf(block: string, firstLine: number, isShell = true): Bl
 
   const commands: Command[] = [];
   const output: Command[] = [];
+  const comments: Command[] = [];
   let comment = "";
   let isInTable = false;
 
   for (let index = 0; index < lines.length; index++) {
-    const text = lines[index] ?? "";
+    const text = withContinuedRootPrompt(lines[index] ?? "", lines[index + 1]);
     const line = firstLine + index;
     isInTable = isTableHeader(text) || (isInTable && continuesTable(text));
 
     if (/^\s*(?:#|$)/.test(text)) {
       comment += text.replace(/^\s*#*/, "");
+      if (text.trim() !== "") comments.push({ line, text: text.trim(), host: null, comment: "" });
       continue;
     }
 
@@ -56,13 +60,13 @@ export function commandsOf(block: string, firstLine: number, isShell = true): Bl
       continue;
     }
 
-    const commandLines = linesOfFirstCommand(lines.slice(index), usesPrompts);
+    const commandLines = linesOfFirstCommand([text, ...lines.slice(index + 1)], usesPrompts);
     const host = promptOf(text)?.host ?? null;
     commands.push({ line, text: commandLines.join("\n").trimEnd(), host, comment: comment.trim() });
     comment = "";
     index += commandLines.length - 1;
   }
-  return { commands, output };
+  return { commands, output, comments };
 }
 
 function isCertainlyCommand(line: string): boolean {
@@ -92,14 +96,43 @@ function linesOfFirstCommand([first = "", ...following]: readonly string[], uses
   return lines;
 }
 
+/** A `#` before what can start a command, unlike a sentence or a flag. */
+const HASH_BEFORE_COMMAND = /^\s*#\s*(?=[a-z./]|[A-Z][A-Z\d_]*=)/;
+const OPEN_END = /(?:\\|&&|\|\||; do|; then|<<-? ?["']?[A-Z]+["']?(?: *>.*)?)\s*$/;
+
+/**
+ * Turns the `#` of `# mv a b && \` into a prompt if the next line is no comment. Otherwise only the second half of the
+ * command would run.
+ */
+function withContinuedRootPrompt(line: string, nextLine = ""): string {
+  const isContinued = OPEN_END.test(line) || (line.trimEnd().endsWith("|") && startsWithProgram(line));
+  return isContinued && /^\s*[^\s#]/.test(nextLine) ? line.replace(HASH_BEFORE_COMMAND, "$ ") : line;
+}
+
+/** The indexes of the lines that continue a command after root's prompt. */
+function rootContinuationsIn(lines: readonly string[]): ReadonlySet<number> {
+  const indexes = new Set<number>();
+
+  for (const [index, line] of lines.entries()) {
+    const prompted = withContinuedRootPrompt(line, lines[index + 1]);
+    if (prompted === line) continue;
+
+    const { length } = linesOfFirstCommand([prompted, ...lines.slice(index + 1)], true);
+    for (let offset = 1; offset < length; offset++) indexes.add(index + offset);
+  }
+  return indexes;
+}
+
 /** Treats `# ` as root's prompt instead of a comment if every command in the block starts with `# `. */
 function normalizeRootPrompts(lines: readonly string[], isShell: boolean): readonly string[] {
-  const commands = lines.filter(
-    (line) =>
-      startsWithProgram(line) || isBareCommand(line) || (isShell && /^[a-z./]/.test(line) && !looksLikeOutput(line)),
-  );
+  const continuations = rootContinuationsIn(lines);
+  const isCommand = (line: string): boolean =>
+    startsWithProgram(line) || isBareCommand(line) || (isShell && /^[a-z./]/.test(line) && !looksLikeOutput(line));
+  const commands = lines.filter((line, index) => !continuations.has(index) && isCommand(line));
+
   const usesHashAsPrompt = commands.length > 0 && commands.every((line) => line.startsWith("# "));
-  return usesHashAsPrompt ? lines.map((line) => line.replace(/^# (?![A-Z][a-z])/, "$ ")) : lines;
+  if (!usesHashAsPrompt) return lines;
+  return lines.map((line, index) => (continuations.has(index) ? line : line.replace(/^# (?![A-Z][a-z])/, "$ ")));
 }
 
 /** Whether the command continues on the next line, e.g. after a backslash, an open quote or a here-document. */

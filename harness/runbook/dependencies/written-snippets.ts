@@ -8,7 +8,8 @@ import type { Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
 import { snippetOf } from "../plan/check-commands.ts";
 import { UNANSWERED, type RunbookSource } from "../plan/plan-file.ts";
-import { buildPlan, unskippedBlocks, wholeWord } from "../plan/plan.ts";
+import { buildPlan, wholeWord } from "../plan/plan.ts";
+import { unskippedBlocks } from "../plan/skipped-text.ts";
 import type { PlannedCommand } from "../plan/planned-command.ts";
 
 /** Such as `<member name>` or `{{ host }}`. */

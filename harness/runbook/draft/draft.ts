@@ -2,11 +2,12 @@
 import { posix } from "node:path";
 import { Document, visit } from "yaml";
 import { hostsOf, namesHost } from "../markdown/hosts.ts";
-import { locationReaderFor } from "../plan/check-locations.ts";
+import { locationReaderFor } from "./location-reader.ts";
 import { savedFilesOf } from "../plan/check-snapshots.ts";
 import { globOf, isLiteralPath } from "../commands/snapshots.ts";
 import { parsePlan, UNANSWERED, type Entry, type RunbookSource } from "../plan/plan-file.ts";
-import { buildPlan, unskippedBlocks, SAME_SHELL, type Plan } from "../plan/plan.ts";
+import { buildPlan, SAME_SHELL, type Plan } from "../plan/plan.ts";
+import { unskippedBlocks } from "../plan/skipped-text.ts";
 import type { Question } from "../plan/question.ts";
 import type { Block } from "../markdown/blocks.ts";
 import type { Section } from "../markdown/sections.ts";

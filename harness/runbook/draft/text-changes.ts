@@ -5,7 +5,8 @@ import { isUnder, sectionOf, type Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
 import { isInSection, sectionsOf } from "../markdown/sections.ts";
 import { parsePlan, UNANSWERED, type Entry, type RunbookSource } from "../plan/plan-file.ts";
-import { buildPlan, unskippedBlocks, type Plan } from "../plan/plan.ts";
+import { buildPlan, type Plan } from "../plan/plan.ts";
+import { unskippedBlocks } from "../plan/skipped-text.ts";
 import type { Question } from "../plan/question.ts";
 import { formatPlan, parsePlanDocument, removeEntry, removeKey } from "./document.ts";
 import { namesOfOutermost } from "./sections.ts";
@@ -101,8 +102,8 @@ function removeEntriesOfDeletedText(document: Document, source: RunbookSource): 
 
   // From the end, so that the paths of the other entries stay valid.
   for (const question of stale.toReversed()) {
-    const { repeat, run } = entryOf(question, source);
-    if (run === undefined && repeat === undefined) removeEntry(document, question.path ?? []);
+    const { run } = entryOf(question, source);
+    if (run === undefined) removeEntry(document, question.path ?? []);
   }
 }
 

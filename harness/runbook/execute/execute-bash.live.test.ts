@@ -167,6 +167,21 @@ test.each([
   ]);
 });
 
+test.each([
+  ["echo rev: 12345678, ok", String.raw`rev: (\d+)`, 0, "got [secret left out"],
+  ["echo a1 a2", String.raw`a\d`, 1, "matches 2 times"],
+  ["echo b", "a", 1, "matches 0 times"],
+  ["echo 'a;b'", "a.b", 1, "not one word"],
+  [`echo ${"a".repeat(60)}b`, "(a+)+$", 1, "took too long"],
+])("applies a pattern to the output of %j", async (prints, pattern, exitCode, message) => {
+  const saveOutput = encodeURIComponent(pattern);
+  const text = step(`name=a saveOutput=VALUE pattern=${saveOutput}`, prints) + step("name=b", "echo got <value>");
+  const entries = await execute(text, { "<value>": "$VALUE" });
+
+  expect(entries[0]?.exitCode).toBe(exitCode);
+  expect(entries.map(({ outputTail }) => outputTail).join()).toContain(message);
+});
+
 test("fails a step whose value was not saved", async () => {
   const [entry] = await executeWithOutput("echo <value>", "true");
   expect(entry).toMatchObject({ exitCode: 127, outputTail: "drillbook: no earlier step has saved $VALUE.\n" });

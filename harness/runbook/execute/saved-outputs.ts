@@ -1,12 +1,20 @@
 /** Passes a value that one step prints to later steps (`saveOutput`). */
 import { runSecrets, type RunContext } from "../../core/index.ts";
 import type { BlockResult, ShellSession } from "../../sandbox/machine/index.ts";
+import { findMatches } from "../plan/output-pattern.ts";
 import type { RunbookStep } from "../runbook.ts";
 import { MAX_OUTPUT_BYTES } from "./step-output.ts";
 
 type Limits = Parameters<ShellSession["run"]>[1];
-/** The lines of a step's stdout that are not blank, trimmed. Undefined if they could not be read. */
-type Lines = readonly string[] | undefined;
+type SavedOutput = NonNullable<RunbookStep["savedOutput"]>;
+
+/** What a step's stdout offers as its value. */
+interface Selection {
+  /** The texts that may be the value, and so must be kept secret. */
+  readonly candidates: readonly string[];
+  /** Unset if there is exactly one candidate, and it is a plain word. */
+  readonly problem?: string;
+}
 
 /**
  * A word that means the same to every shell, inside and outside of quotes and here-documents. Quoting cannot make other
@@ -15,6 +23,11 @@ type Lines = readonly string[] | undefined;
 const PLAIN_WORD = /^[\w.:/+=@%,-]{1,8192}$/;
 /** The line that plan/print-saved-output.sh prints. */
 const ENCODED_OUTPUT = /^drillbook-saved-output:([\da-f]*)\r?$/m;
+/** How much of the end of stdout that script prints. */
+const MAX_STDOUT_BYTES = 65_536;
+/** A loose pattern matches most words, and the run's other output must stay readable. */
+const MAX_SECRET_CANDIDATES = 10;
+const NOT_A_WORD = "is not one word of letters, digits and _.:/+=@%,-.";
 const HIDDEN_OUTPUT = "[secret left out: saved output]";
 
 /** Like a missing variable, a missing value stops the runbook even at a step that may fail. */
@@ -46,58 +59,67 @@ export async function runWithSavedOutputs(
   }
   if (savedOutput === undefined) return session.run(script, limits);
 
-  const { name, printScript } = savedOutput;
+  const { name } = savedOutput;
   values.delete(name);
 
-  const { lines, result } = await runCapturing(script, printScript, session, limits);
+  const { result, selection, stdout } = await runCapturing(script, savedOutput, session, limits);
   if (result.status !== "ran" || result.exitCode !== 0) {
     // Some programs explain their failure on stdout.
-    for (const line of lines ?? []) print(PLAIN_WORD.test(line) ? HIDDEN_OUTPUT : line);
+    for (const line of linesOf(stdout)) {
+      const mayHoldValue = PLAIN_WORD.test(line) || selection.candidates.some((word) => isValueIn(line, word));
+      print(mayHoldValue ? HIDDEN_OUTPUT : line);
+    }
     return result;
   }
 
-  const problem = describeProblem(lines);
-  if (problem !== undefined) {
-    print(`drillbook: cannot save $${name}, because ${problem}`);
+  if (selection.problem !== undefined) {
+    print(`drillbook: cannot save $${name}, because ${selection.problem}`);
     return FAILED;
   }
 
-  values.set(name, lines?.at(-1) ?? "");
+  values.set(name, selection.candidates[0] ?? "");
   print(HIDDEN_OUTPUT);
   return result;
+}
+
+function isValueIn(line: string, candidate: string): boolean {
+  return PLAIN_WORD.test(candidate) && line.includes(candidate);
 }
 
 /** Holds stderr back until the value is known as a secret, since a warning or a trace may repeat it. */
 async function runCapturing(
   script: string,
-  printScript: string,
+  { pattern, printScript }: SavedOutput,
   session: ShellSession,
   limits: Limits,
-): Promise<{ readonly lines: Lines; readonly result: BlockResult }> {
+): Promise<{ readonly result: BlockResult; readonly selection: Selection; readonly stdout: Buffer | undefined }> {
   const stderr: Buffer[] = [];
 
   try {
     const result = await session.run(script, { ...limits, output: collectInto(stderr) });
-    if (result.status !== "ran") return { lines: undefined, result };
+    const stdout = result.status === "ran" ? await readStdout(printScript, session, limits) : undefined;
+    const selection = selectValue(stdout, pattern);
 
-    const lines = await readLines(printScript, session, limits);
-    const isSuccess = result.exitCode === 0;
-    const lastLine = lines?.at(-1);
-    if (lastLine !== undefined && (isSuccess || PLAIN_WORD.test(lastLine))) runSecrets.add([lastLine]);
-    return { lines, result };
+    const isSuccess = result.status === "ran" && result.exitCode === 0;
+    const secrets = selection.candidates.filter((candidate) => isSuccess || PLAIN_WORD.test(candidate));
+    runSecrets.add(secrets.slice(0, MAX_SECRET_CANDIDATES));
+    return { result, selection, stdout };
   } finally {
     limits.output(Buffer.concat(stderr));
   }
 }
 
-async function readLines(printScript: string, session: ShellSession, limits: Limits): Promise<Lines> {
+async function readStdout(printScript: string, session: ShellSession, limits: Limits): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   await session.run(printScript, { ...limits, output: collectInto(chunks) });
 
   const encoded = ENCODED_OUTPUT.exec(Buffer.concat(chunks).toString())?.[1];
-  if (encoded === undefined) return undefined;
+  return encoded === undefined ? undefined : Buffer.from(encoded, "hex");
+}
 
-  const lines = Buffer.from(encoded, "hex").toString().split("\n");
+/** The lines that are not blank, trimmed. */
+function linesOf(stdout: Buffer | undefined): readonly string[] {
+  const lines = stdout?.toString().split("\n") ?? [];
   return lines.map((line) => line.trim()).filter((line) => line !== "");
 }
 
@@ -110,18 +132,41 @@ function collectInto(chunks: Buffer[]): (chunk: Uint8Array) => void {
   };
 }
 
-/** The value is the last line. Sentences may come before it, as with `kubeadm init phase upload-certs`. */
-function describeProblem(lines: Lines): string | undefined {
-  if (lines === undefined) return "the temporary file with its stdout could not be read.";
+function selectValue(stdout: Buffer | undefined, pattern: string | undefined): Selection {
+  if (stdout === undefined) return { candidates: [], problem: "the temporary file with its stdout could not be read." };
+  return pattern === undefined ? selectLastLine(linesOf(stdout)) : selectMatch(stdout, pattern);
+}
 
+/** Sentences may come before the value, as with `kubeadm init phase upload-certs`. */
+function selectLastLine(lines: readonly string[]): Selection {
   const value = lines.at(-1);
-  if (value === undefined) return "the command printed nothing on stdout.";
+  if (value === undefined) return { candidates: [], problem: "the command printed nothing on stdout." };
 
-  const fix = 'In the plan, set "run" to a command that prints only the value.';
-  if (!PLAIN_WORD.test(value)) {
-    return `the last line on stdout is not one word of letters, digits and _.:/+=@%,-. ${fix}`;
+  const candidates = [value];
+  const fix = 'In the plan, pick the value with "saveOutput: { name, pattern }".';
+  if (!PLAIN_WORD.test(value)) return { candidates, problem: `the last line on stdout ${NOT_A_WORD} ${fix}` };
+
+  const wordCount = lines.filter((line) => PLAIN_WORD.test(line)).length;
+  return wordCount > 1 ? { candidates, problem: `the command printed ${wordCount} values. ${fix}` } : { candidates };
+}
+
+function selectMatch(stdout: Buffer, pattern: string): Selection {
+  const candidates = findMatches(pattern, stdout.toString());
+  if (candidates === undefined) {
+    return {
+      candidates: [],
+      problem: "the search for its pattern took too long. Avoid nested repetition, as in (a+)+.",
+    };
   }
 
-  const candidates = lines.filter((line) => PLAIN_WORD.test(line));
-  return candidates.length > 1 ? `the command printed ${candidates.length} values. ${fix}` : undefined;
+  // The part that was cut off may hold another match.
+  if (stdout.length >= MAX_STDOUT_BYTES) {
+    return { candidates, problem: "the command printed 64 KiB or more, which is too much to search for a pattern." };
+  }
+  if (candidates.length !== 1) {
+    return { candidates, problem: `its pattern must match once on stdout, but matches ${candidates.length} times.` };
+  }
+
+  const isWord = candidates.every((candidate) => PLAIN_WORD.test(candidate));
+  return isWord ? { candidates } : { candidates, problem: `the text that its pattern picks ${NOT_A_WORD}` };
 }

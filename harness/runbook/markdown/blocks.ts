@@ -5,6 +5,7 @@ import type { BlockContent } from "../commands/split.ts";
 export interface Block extends BlockContent {
   /** `markup` is a heading, a tab, an HTML comment or the like. */
   readonly kind: "text" | "code" | "markup";
+  readonly isHeading?: true;
   /** What follows the opening fence of a code block. */
   readonly info?: string;
   /** The number of the first line, from 1. For a code block, that is the line of its opening fence. */
@@ -68,6 +69,7 @@ export function isUnder(path: string, { headings }: Block): boolean {
   const normalize = (heading: string): string =>
     stripMarkup(heading)
       .replace(/^[\d.]+ /, "")
+      .replace(/ ?[:：]$/, "")
       .toLowerCase();
 
   const titles = headings.length === 0 ? ["(top)"] : headings.flatMap((heading) => heading.split(" > "));

@@ -7,7 +7,7 @@ import { startsWithProgram } from "../commands/lines.ts";
 import { commandsOf, isUnfinished, type BlockContent } from "../commands/split.ts";
 import { BULLET, languageOf, stripMarkup, type Block } from "./blocks.ts";
 
-const NO_COMMANDS: BlockContent = { commands: [], output: [] };
+const NO_COMMANDS: BlockContent = { commands: [], output: [], comments: [] };
 const TOP_LEVEL = { headings: [], items: [], tab: null } as const;
 
 const FENCE = /^([\s>]*(?:(?:[-+*]|\d+[.)])\s+)?)(`{3,}|~{3,})([^`]*)$/;
@@ -185,7 +185,7 @@ class MarkdownReader {
   #addHeading(index: number, depth: number, title: string): void {
     this.#headings = this.#headings.filter((heading) => heading.depth < depth);
     this.#headings.push({ depth, text: stripMarkup(title) });
-    this.#addMarkup(index, index + 1);
+    this.#add(index, { ...NO_COMMANDS, kind: "markup", isHeading: true, text: this.#lines[index] ?? "" });
   }
 
   #addMarkup(index: number, end: number): void {
@@ -249,7 +249,7 @@ function codeBlock(
   body: readonly string[],
   firstLine: number,
   language: string,
-): Pick<Block, "commands" | "kind" | "output" | "text"> {
+): Pick<Block, "commands" | "comments" | "kind" | "output" | "text"> {
   const indents = body.filter((line) => line.trim() !== "").map((line) => line.search(/\S/));
   const margin = indents.reduce((smallest, indent) => Math.min(smallest, indent), Infinity);
   const text = body.map((line) => line.slice(margin)).join("\n");

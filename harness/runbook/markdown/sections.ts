@@ -1,5 +1,5 @@
 /** The sections of a page, as a link such as `restore.md#quorum-loss` names them. */
-import { hasQuote, type Block } from "./blocks.ts";
+import type { Block } from "./blocks.ts";
 
 /** A heading with all that is below it. */
 export interface Section {
@@ -13,7 +13,7 @@ export interface Section {
 }
 
 export function sectionsOf(blocks: readonly Block[]): readonly Section[] {
-  const starts = blocks.filter(isHeading);
+  const starts = blocks.filter(({ isHeading, tab }) => isHeading === true && tab === null);
   const countByAnchor = new Map<string, number>();
 
   return starts.map(({ headings, line }, index) => {
@@ -36,11 +36,4 @@ export function anchorOf(heading: string): string {
 
 export function isInSection({ endLine, line: startLine }: Section, { line }: { readonly line: number }): boolean {
   return startLine <= line && line < endLine;
-}
-
-function isHeading({ headings, kind, tab, text }: Block): boolean {
-  const heading = headings.at(-1);
-  return (
-    kind === "markup" && tab === null && heading !== undefined && hasQuote(text, heading) && !text.includes("<!--")
-  );
 }

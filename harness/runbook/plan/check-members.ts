@@ -1,6 +1,6 @@
 /** Asks about member ids and member names that a runbook has kept from an earlier incident. */
 import { hasSubcommand } from "../commands/calls.ts";
-import { withoutComment, type CommandInContext } from "./check-planned-command.ts";
+import type { CommandInContext } from "./check-planned-command.ts";
 import { wholeWord } from "./plan.ts";
 import { ask, type Question } from "./question.ts";
 import type { RunEnv } from "./values.ts";
@@ -13,7 +13,7 @@ const MEMBER_ID = /^[\da-f]{6,16}$/i;
 /** A cluster derives its member ids from its peer URLs, its token and the time, so no literal id fits a drill. */
 export function* checkMemberIds({ earlier, location, planned, source }: CommandInContext): Iterable<Question> {
   // The program does not matter: it may be ssh, docker exec, or a variable that stands for etcdctl.
-  const words = withoutComment(planned).split(/[\s"';]+/);
+  const words = planned.command.split(/[\s"';]+/);
   if (!hasSubcommand(words, ...SUBCOMMANDS_WITH_ID)) return;
 
   const script = [...earlier, planned].map(({ command }) => command).join("\n");

@@ -17,7 +17,7 @@ import { findUnsetVariables, isListed, isSetByShell, OWN_VARIABLE, savedOutputNa
 
 const DEFAULT_ENDPOINT = "127.0.0.1:2379";
 
-/** A command that the plan runs. */
+/** A command that the plan runs, without its comments. */
 export interface CommandInContext {
   readonly planned: PlannedCommand;
   readonly snippet: Snippet;
@@ -41,14 +41,10 @@ export function* checkPlannedCommand(inContext: CommandInContext, env: RunEnv | 
   if (env?.files !== undefined) yield* checkEtcdctlVariables(inContext, env);
 }
 
-export function withoutComment({ command }: PlannedCommand): string {
-  return command.replace(/\s+# [^"'\n]*$/, "");
-}
-
 function* checkPlaceholders(inContext: CommandInContext, env: RunEnv | null): Iterable<Question> {
   const { location, planned, source, written } = inContext;
 
-  for (const [placeholder] of withoutComment(planned).matchAll(PLACEHOLDER)) {
+  for (const [placeholder] of planned.command.matchAll(PLACEHOLDER)) {
     const variable = placeholder.slice(2, -2);
     if (savedOutputNames(source).includes(variable)) continue;
 

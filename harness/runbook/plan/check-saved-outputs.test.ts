@@ -28,7 +28,6 @@ test.each([
 
 test.each([
   ["output-not-saved", { prints: "mint <token>" }],
-  ["output-not-saved", { first: { skip: "not needed" } }],
   ["output-not-saved", { second: { parallel: "with previous" } }],
   ["output-of-several-machines", { first: { on: "each member" } }],
   ["output-of-shell", { prints: "ssh n2" }],

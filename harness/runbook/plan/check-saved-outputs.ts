@@ -2,10 +2,11 @@
 import { callsIn, programOf } from "../commands/list-calls.ts";
 import { shellsAfter } from "../commands/shells.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
+import { outputNameOf } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { ask, locationIn, type Question } from "./question.ts";
 import { readsExitCode } from "./steps.ts";
-import { expandMachineNames, isSetByDrill, isSetByShell, savedOutputsIn, type RunEnv } from "./values.ts";
+import { isSetByDrill, isSetByShell, runsOnSeveral, savedOutputsIn, type RunEnv } from "./values.ts";
 
 /** Lists the mistakes in how one command saves its output, or uses that of another. */
 export function* checkSavedOutputs(inContext: CommandInContext, env: RunEnv | null): Iterable<Question> {
@@ -13,34 +14,30 @@ export function* checkSavedOutputs(inContext: CommandInContext, env: RunEnv | nu
   yield* checkSaving(inContext, env);
 
   // The two commands become one step, so their outputs cannot be told apart.
-  const joinedName = planned.entry.saveOutput ?? earlier.at(-1)?.entry.saveOutput;
+  const joinedName = outputNameOf(planned.entry) ?? outputNameOf(earlier.at(-1)?.entry ?? {});
   if (joinedName !== undefined && readsExitCode(planned)) {
     yield ask("output-with-exit-code", location, { name: joinedName });
   }
 
   for (const name of savedOutputsIn(planned.command, source)) {
-    const isSaved = endedBefore(planned, earlier).some(({ entry }) => entry.saveOutput === name);
+    const isSaved = endedBefore(planned, earlier).some(({ entry }) => outputNameOf(entry) === name);
     if (!isSaved) yield ask("output-not-saved", location, { name });
     if (runsAsCommand(name, planned)) yield ask("output-as-command", location, { name });
   }
 }
 
 function* checkSaving({ planned, source }: CommandInContext, env: RunEnv | null): Iterable<Question> {
-  const { expect, mayFail, namesCluster, saveOutput: name, snapshot } = planned.entry;
+  const { expect, mayFail, namesCluster, snapshot } = planned.entry;
+  const name = outputNameOf(planned.entry);
   if (name === undefined) return;
 
-  const location = locationIn(source, planned.commandPath ?? planned.path.slice(0, 2));
+  const location = locationIn(source, planned.commandPath ?? planned.path);
   if (runsOnSeveral(planned, env)) yield ask("output-of-several-machines", location, { name });
   if (isSetByShell(name) || isSetByDrill(name, env)) yield ask("output-name-taken", location, { name });
   if (shellsAfter(planned).length !== planned.shells.length) yield ask("output-of-shell", location, { name });
 
   const hasConflict = mayFail === true || expect === "failure" || namesCluster === true || snapshot !== undefined;
   if (hasConflict) yield ask("output-with-other-field", location);
-}
-
-function runsOnSeveral({ on }: PlannedCommand, env: RunEnv | null): boolean {
-  if (on === null) return false;
-  return env === null ? /each |,/.test(on) : expandMachineNames(on, env).length > 1;
 }
 
 /** Leaves out the earlier commands that run at the same time on other machines. */

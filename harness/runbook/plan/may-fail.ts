@@ -21,8 +21,7 @@ const blocksIn = memoize(({ file, text }: RunbookSource) => blocksOf(text, file)
 export function ownEntryOf(planned: PlannedCommand, source: RunbookSource): OwnEntry {
   const { plan } = source;
 
-  // A repeated command has the repeat's path appended.
-  const path = (planned.commandPath ?? planned.path).slice(0, 2);
+  const path = planned.commandPath ?? planned.path;
   const entries = path[0] === "before" ? plan.before : plan.steps;
   const entry = entries?.[Number(path[1])] ?? {};
 

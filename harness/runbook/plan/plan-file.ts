@@ -16,8 +16,9 @@ import {
   type Duration,
 } from "../../core/index.ts";
 import { httpGet } from "../../sandbox/programs/index.ts";
+import { describePatternProblem } from "./output-pattern.ts";
 
-/** Stands in a drafted plan where the user must answer. */
+/** Stands in a plan where the user must answer. */
 export const UNANSWERED = "?";
 
 /** The schema of a duration such as `90s` or `5m`. */
@@ -33,16 +34,22 @@ const timeout = DURATION_SCHEMA.refine((duration) => {
   return milliseconds > 0 && milliseconds <= MAX_TIMEOUT_MS;
 }, "expected more than 0s and at most 24h.");
 
+const outputName = text.regex(/^[A-Z][A-Z\d_]*$/, "expected a name in capitals, such as JOIN_TOKEN.");
+const outputPattern = z.string().superRefine((pattern, context) => {
+  const message = describePatternProblem(pattern);
+  if (message !== undefined) context.addIssue({ code: "custom", message });
+});
+
 const ENTRY = z
   .strictObject({
     block: text.describe(
-      "Selects a code block by quoting a few of its words. Every block needs an entry, in the runbook's order, unless you skip its section.",
+      "Selects a code block by quoting a few of its words. Every block needs an entry, unless you skip its section. To run a block again, give it another entry.",
     ),
     command: text.describe(
       "Selects one command of the preceding `block` by quoting a few words of the command or its comment. If you set `on` here, it applies to the rest of the block.",
     ),
     text: text.describe(
-      "Selects a step that is written as prose, such as `Wait five minutes`, by quoting a few of its words.",
+      "Selects a step that is written as prose, such as `Wait five minutes`, by quoting a few of its words. Below a `block` entry, it can also select a comment in that block.",
     ),
     snapshot: text.describe(
       "Makes Drillbook save a snapshot at this path, in place of your backup job. Writes made after the snapshot starts may be lost. Only valid in `before`.",
@@ -50,15 +57,18 @@ const ENTRY = z
     on: text.describe(
       "The machines to run on, separated by commas. Use `same shell` to continue in the previous command's shell, for example inside an `ssh` session.",
     ),
-    despite: text.describe(
-      "Confirms that `on` is correct although the runbook's text mentions other machines. Quote that text, for example `copy it to etcd-b`.",
-    ),
     run: text.describe(
       "A command to run instead of the selected text. `./name` refers to a script next to the plan. If the block contains configuration, the command receives it on stdin. In `before`, an entry can have `run` without selecting any text.",
     ),
     skip: text.describe("Skips the selected text. The value is your reason."),
-    repeat: text.describe("Repeats the steps of an earlier heading or list item. Use it with `text`."),
-    with: z.record(text, text).describe("Words to replace in the repeated steps, for example `{ etcd-2: etcd-3 }`."),
+    with: z
+      .record(text, z.string())
+      .describe(
+        "Words, placeholders or variables to replace in this run of the `block`, for example `{ etcd-2: etcd-3 }`. Drillbook replaces them before it applies `values` and `machines`.",
+      ),
+    reason: text.describe(
+      "Why this entry runs in another order than the runbook has. Such an entry needs a reason, which the verdict shows.",
+    ),
     parallel: z
       .enum(["machines", "with previous", "never"])
       .describe(
@@ -92,10 +102,13 @@ const ENTRY = z
     name: text.describe(
       "The name that reports show for these steps. Defaults to the text of the list item or heading.",
     ),
-    saveOutput: text
-      .regex(/^[A-Z][A-Z\d_]*$/, "expected a name in capitals, such as JOIN_TOKEN.")
+    saveOutput: z
+      .union(
+        [outputName, z.strictObject({ name: outputName, pattern: outputPattern })],
+        "expected a name in capitals, such as JOIN_TOKEN, or { name, pattern }.",
+      )
       .describe(
-        "Saves the word that the command prints as its last line on stdout, so that `values` can pass it to later steps as `$NAME`. For a block, this applies to its last command. The value is redacted as a secret.",
+        "Saves the word that the command prints as its last line on stdout, so that `values` can pass it to later steps as `$NAME`. With `{ name, pattern }`, saves the first group of a regular expression, or its whole match. The pattern must match exactly once. For a block, this applies to its last command. The value is redacted as a secret.",
       ),
     namesCluster: YAML_BOOLEAN.describe(
       "In a drill with two clusters, the last line of this entry's output selects the cluster that later steps run on.",
@@ -107,17 +120,15 @@ const ENTRY = z
     const isOwnCommand = subjectCount === 0 && Boolean(run);
     return subjectCount === 1 || isOwnCommand;
   }, "expected exactly one of block, command, text and snapshot.")
-  .refine(
-    (entry) => [entry.run, entry.skip, entry.repeat].filter(Boolean).length < 2,
-    "expected only one of run, skip and repeat.",
-  )
-  .refine(
-    (entry) => entry.repeat === undefined || entry.text !== undefined,
-    "repeat is only valid in an entry with text.",
-  )
+  .refine((entry) => entry.run === undefined || entry.skip === undefined, "expected either run or skip.")
   .refine((entry) => entry.expect === undefined || entry.mayFail !== true, "expected either expect or mayFail.");
 /** One line under `before` or `steps`. */
 export type Entry = z.infer<typeof ENTRY>;
+
+/** The name under which the entry saves its output, if it does. */
+export function outputNameOf({ saveOutput }: Entry): string | undefined {
+  return typeof saveOutput === "object" ? saveOutput.name : saveOutput;
+}
 
 const PROMISES = z.strictObject({
   "cluster-id": z
@@ -167,7 +178,9 @@ const PLAN = z
     steps: z.array(ENTRY).describe("The recovery steps, which run after the fault."),
     skip: z
       .record(text, text)
-      .describe("The sections to skip, each with your reason. Name a section as `Heading` or `Heading > Tab`."),
+      .describe(
+        "The sections to skip, each with your reason. Name a section as `Heading`, as `Parent > Heading`, as `Heading > Tab`, or by its anchor, such as `restart-a-member-1`.",
+      ),
     promises: PROMISES.partial().describe(
       "The changes that you expect the recovery to make, and the runbook's RTO and RPO.",
     ),

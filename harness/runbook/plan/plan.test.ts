@@ -54,6 +54,10 @@ test.each([
   ["恢复：\n# rm a\n# rm b", ["rm a", "rm b"]],
   ["# Drop the log\n# rm a", ["rm a"]],
   ["# rm a\ntool b", ["tool b"]],
+  ["# cp a b\n# mv a c && \\\n  rm d", ["cp a b", "mv a c && \\\n  rm d"]],
+  ["ls\n# tool a &&\n  rm d", ["ls", "tool a &&\n  rm d"]],
+  ["# cat >a <<EOF\nrm b\nEOF", ["cat >a <<EOF\nrm b\nEOF"]],
+  ["# mv a c && \\\n#   rm d\nls -l", ["ls -l"]],
   ["tool --name=<<HOST>>\nrm a", ["tool --name=<<HOST>>", "rm a"]],
   ["etcdctl version\netcdctl version: 3.5.21", ["etcdctl version"]],
 ])("splits %j into commands", (text, commands) => expect(commandsOf(sh(text))).toEqual(commands));
@@ -185,49 +189,18 @@ test.each([
   expect(resolvePlan(oneBlock(text), ENV).plannedCommands).toMatchObject([{ command, how: "replaced" }]),
 );
 
-test("makes steps for a snapshot, a paragraph and a repeat with other words", () => {
-  const text = `# Add\n${sh("rm kv-2")}Wait.\n# Next\nRepeat this for kv-3.`;
+test("makes steps for a snapshot, a paragraph and a second run with other words", () => {
   const plan = `machines: { kv-2: n2, kv-3: n3 }
 before: [{ snapshot: /b/a.db, on: "n2, n3" }]
-steps: [{ block: rm, on: kv-2 }, { text: Wait, on: n1, run: sleep 1 }, { text: Repeat, repeat: Add, with: { kv-2: kv-3 } }]`;
-  expect(stepsOf(sourceOf(text, plan))).toEqual([
+steps: [{ block: rm, on: kv-2 }, { block: rm, on: kv-3, with: { kv-2: kv-3 } }, { text: Wait, on: n1, run: sleep 1 }]`;
+
+  expect(stepsOf(sourceOf(`# Add\n${sh("rm kv-2")}Wait.`, plan))).toEqual([
     "n2: mkdir -p /b && etcdctl snapshot save /b/a.db",
     "n3: mkdir -p /b && scp {{N2_NAME}}:/b/a.db /b/a.db",
     "n2: rm {{N2_NAME}}",
-    "n1: sleep 1",
     "n3: rm {{N3_NAME}}",
     "n1: sleep 1",
   ]);
-});
-
-test("does not copy an earlier repeat when a section is repeated again", () => {
-  const text = `# Add\n${sh("rm a")}# Next\nRepeat for b.\n\nRepeat for c.`;
-  const plan = `steps:
-  - { block: rm, on: n1 }
-  - { text: for b, repeat: Add, with: { a: b } }
-  - { text: for c, repeat: Add, with: { a: c } }`;
-
-  expect(stepsOf(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n1: rm c"]);
-});
-
-test("does not copy an earlier repeat that stands in the repeated section", () => {
-  const text = `# Add\n${sh("rm a")}Repeat for b.\n\nRepeat for c.`;
-  const plan = `steps:
-  - { block: rm, on: n1 }
-  - { text: for b, repeat: Add, with: { a: b } }
-  - { text: for c, repeat: Add, with: { a: c } }`;
-
-  expect(stepsOf(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n1: rm c"]);
-});
-
-test("copies an inner repeat when the section around it is repeated", () => {
-  const text = `# Clean\n## Add\n${sh("rm a")}## Next\nRepeat for b.\n# Last\nRepeat on n2.`;
-  const plan = `steps:
-  - { block: rm, on: n1 }
-  - { text: for b, repeat: Add, with: { a: b } }
-  - { text: on n2, repeat: Clean, with: { n1: n2 } }`;
-
-  expect(stepsOf(sourceOf(text, plan))).toEqual(["n1: rm a", "n1: rm b", "n2: rm a", "n2: rm b"]);
 });
 
 const TEXT = `# 恢复\n在所有节点上：${sh("stop a")}然后：${sh("start a")}`;
@@ -242,7 +215,7 @@ test.each([
   [/stop a([^]*)start a/, "start a$1stop a", "asks"],
   ["然后：", "删除数据。\n\n然后：", "shows"],
   ["在所有节点上：", "", "shows"],
-  ["stop a", "# on all nodes\nstop a", "asks"],
+  ["stop a", "# on all nodes\nstop a", "shows"],
   ["stop a", "kv-2$ stop a", "shows"],
 ])("notices when %j becomes %j, and %s", (from, to, expected) => {
   const { questions, unreviewed } = resolvePlan({ ...CONFIRMED, text: TEXT.replace(from, to) }, ENV);

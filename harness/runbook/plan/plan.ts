@@ -1,15 +1,17 @@
 /** Applies a plan to its runbook. Anything that the plan does not cover becomes a question for the user. */
 import type { Snippet } from "../commands/snippet.ts";
-import { alignBlocks } from "./align.ts";
 import { shellsAfter } from "../commands/shells.ts";
 import type { Command } from "../commands/split.ts";
 import { isAddress } from "../markdown/hosts.ts";
-import { blocksOf } from "../markdown/markdown.ts";
-import { excerpt, hasQuote, headingOf, isUnder, sentencesOf, type Block } from "../markdown/blocks.ts";
+import { excerpt, hasQuote, headingOf, sentencesOf, type Block } from "../markdown/blocks.ts";
+import { checkOrder } from "./check-order.ts";
+import { locateEntries, quoteIn, type LocatedEntry, type PlacedEntry } from "./locate-entries.ts";
 import { UNANSWERED, type Entry, type PlanFile, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { ask, locationIn, type Question } from "./question.ts";
 import { review, type Review } from "./review.ts";
 import type { PlannedCommand, WrittenText } from "./planned-command.ts";
+import { shortQuote } from "./quotes.ts";
+import { checkSkippedSections, unskippedBlocks } from "./skipped-text.ts";
 
 /** What a drill will do with a runbook, and what the user must still answer or confirm. */
 export interface Plan extends Review {
@@ -24,172 +26,71 @@ export interface Plan extends Review {
 /** As `on`: the machines of the command before, and the shell that it has opened or runs in. */
 export const SAME_SHELL = "same shell";
 
-/** The blocks outside the sections that the plan skips. */
-export function unskippedBlocks({ file, plan, text }: RunbookSource): readonly Block[] {
-  const skipped = Object.keys(plan.skip ?? {});
-  return blocksOf(text, file).filter((block) => !skipped.some((section) => isUnder(section, block)));
-}
-
-/** An entry with its path in the plan. */
-interface LocatedEntry {
-  readonly entry: Entry;
-  readonly path: PlanPath;
-  /** The `command` entries below a `block` entry. */
-  readonly commands: LocatedEntry[];
-}
-
 interface Context {
   readonly source: RunbookSource;
   readonly blocks: readonly Block[];
   readonly plannedCommands: PlannedCommand[];
-  /** For each planned command that is a copy, the section whose repeat made it. */
-  readonly repeatedSections: Map<PlannedCommand, string>;
   readonly questions: Question[];
 }
 
-/** Lists the plan's commands, before values are put in. Never throws. */
-export function buildPlan(source: RunbookSource): Omit<Plan, "warnings" | "snippets"> {
-  const blocks = unskippedBlocks(source);
-  const context: Context = {
-    source,
-    blocks,
-    plannedCommands: [],
-    repeatedSections: new Map(),
-    questions: checkSkippedSections(source),
-  };
+/** A plan before its values are put in. */
+interface BuiltPlan extends Omit<Plan, "warnings" | "snippets"> {
+  readonly entries: readonly LocatedEntry[];
+}
 
-  const before = locateEntries("before", context);
-  const steps = locateEntries("steps", context);
-  const blockByEntry = pairWithBlocks(before, steps, context);
-  for (const located of [...before, ...steps]) planEntry(located, blockByEntry.get(located), context);
-  checkBlocks([...before, ...steps], blockByEntry, context);
+/** Lists the plan's commands in the order of its entries. Never throws. */
+export function buildPlan(source: RunbookSource): BuiltPlan {
+  const blocks = unskippedBlocks(source);
+  const context: Context = { source, blocks, plannedCommands: [], questions: checkSkippedSections(source) };
+
+  const entries = locateEntries(context);
+  for (const located of entries) planEntry(located, context);
+
+  const placed = entries.filter((located): located is PlacedEntry => located.block !== undefined);
+  for (const list of Map.groupBy(placed, ({ path }) => path[0]).values()) {
+    context.questions.push(...checkOrder(list, source));
+  }
+  checkBlocks(placed, context);
 
   const { digests, questions, unreviewed } = review(blocks, context.plannedCommands, source);
   return {
     questions: [...context.questions, ...questions],
     digests,
     unreviewed,
+    entries,
     plannedCommands: context.plannedCommands,
   };
 }
 
-/** Checks that each name under `skip` fits exactly one section. */
-function checkSkippedSections(source: RunbookSource): Question[] {
-  const { file, plan, text } = source;
-  const blocks = blocksOf(text, file);
-  const known = blocks.flatMap(({ headings }) => headings);
-
-  return Object.keys(plan.skip ?? {}).flatMap((name): Question[] => {
-    const line = ["skip", name];
-    const section = blocks.filter((block) => isUnder(name, block));
-    if (section.length === 0) return [ask("unknown-section", locationIn(source, line), { name, known })];
-
-    const lines = section.filter((block) => isHeadingOf(name, block)).map((heading) => heading.line);
-    return lines.length > 1 ? [ask("ambiguous-section", locationIn(source, line), { name, lines })] : [];
-  });
-}
-
-function isHeadingOf(section: string, { headings, kind, tab, text }: Block): boolean {
-  const isHeading = kind === "markup" && tab === null && text.startsWith("#");
-  return isHeading && headings.at(-1) === section.split(" > ").at(-1);
-}
-
-/** Puts each `command` entry below its block's, and refuses the entries that are misplaced. */
-function locateEntries(list: "before" | "steps", { questions, source }: Context): readonly LocatedEntry[] {
-  const entries: LocatedEntry[] = [];
-
-  for (const [index, entry] of (source.plan[list] ?? []).entries()) {
-    const path = [list, index];
-    const located = { entry, path, commands: [] };
-    const parent = entries.at(-1);
-
-    if (list === "steps" && (quoteIn(entry) === undefined || entry.backup === true)) {
-      questions.push(ask("belongs-before", locationIn(source, path)));
-    } else if (entry.namesCluster === true && (list === "before" || entry.on !== "workstation")) {
-      questions.push(ask("cannot-name-cluster", locationIn(source, path)));
-    } else if (entry.command === undefined) {
-      entries.push(located);
-    } else if (parent?.entry.block !== undefined && parent.entry.skip === undefined && parent.entry.run === undefined) {
-      parent.commands.push(located);
-    } else {
-      questions.push(ask("command-without-block", locationIn(source, path)));
-    }
-  }
-  return entries;
-}
-
-function quoteIn({ block, command, text }: Entry): string | undefined {
-  return command ?? block ?? text;
-}
-
-type BlockByEntry = ReadonlyMap<LocatedEntry, Block | undefined>;
-
-function pairWithBlocks(
-  before: readonly LocatedEntry[],
-  steps: readonly LocatedEntry[],
-  { blocks, source }: Context,
-): BlockByEntry {
-  const codeBlocks = blocks.filter(({ kind }) => kind === "code");
-  const quotesOf = (list: readonly LocatedEntry[]): string[] => list.flatMap(({ entry }) => entry.block ?? []);
-  const aligned = alignBlocks(quotesOf(before), quotesOf(steps), codeBlocks, source.plan.reviewed !== undefined);
-
-  const blockEntries = [...before, ...steps].filter(({ entry }) => entry.block !== undefined);
-  return new Map(blockEntries.map((located, index) => [located, aligned[index]]));
-}
-
-/** Asks about each block that has no closing fence, or no entry. */
-function checkBlocks(entries: readonly LocatedEntry[], blockByEntry: BlockByEntry, context: Context): void {
-  const { blocks, questions, source } = context;
-  const plannedBlocks = new Set(blockByEntry.values());
-
+/** Asks about each block that has no entry, or that would run without a closing fence. */
+function checkBlocks(entries: readonly PlacedEntry[], { blocks, questions, source }: Context): void {
   for (const block of blocks.filter(({ kind }) => kind === "code")) {
     const { line, text, unclosedAt } = block;
-    if (unclosedAt !== undefined) questions.push(ask("unclosed-fence", locationIn(source, line)));
-    if (plannedBlocks.has(block)) continue;
+    const ownEntries = entries.filter((placed) => placed.block === block);
+    const runsAsWritten = ownEntries.some(({ entry }) => entry.run === undefined && entry.skip === undefined);
 
-    const entryAbove = findEntryAbove(line, entries, blockByEntry, blocks);
-    const location = { ...locationIn(source, line), after: entryAbove?.path };
-    questions.push(ask("unplanned-block", location, { quote: excerpt(text) }));
+    if (unclosedAt !== undefined && runsAsWritten) questions.push(ask("unclosed-fence", locationIn(source, line)));
+    if (ownEntries.length > 0) continue;
+
+    const above = entries.findLast((placed) => placed.block.line < line && placed.entry.reason === undefined);
+    const after = (above?.parts.at(-1) ?? above)?.path;
+    const details = {
+      quote: excerpt(text),
+      words: shortQuote(block.commands[0]?.text ?? text) || "(empty)",
+      entry: after && `${source.planFile}:${source.lineOf(after)}`,
+    };
+    questions.push(ask("unplanned-block", { ...locationIn(source, line), after }, details));
   }
 }
 
-/** The entry after which a new block belongs: that of the block above it, or of a step in prose between the two. */
-function findEntryAbove(
-  line: number,
-  entries: readonly LocatedEntry[],
-  blockByEntry: BlockByEntry,
-  blocks: readonly Block[],
-): LocatedEntry | undefined {
-  const blockAbove = entries.findLast((located) => (blockByEntry.get(located)?.line ?? Infinity) < line);
-  const following =
-    blockAbove === undefined
-      ? entries.filter(({ path }) => path[0] === "steps")
-      : entries.slice(entries.indexOf(blockAbove) + 1);
-  let entryAbove: LocatedEntry | undefined = blockAbove?.commands.at(-1) ?? blockAbove;
+function planEntry(located: LocatedEntry, context: Context): void {
+  const { block, entry, path } = located;
 
-  for (const located of following) {
-    if (blockByEntry.get(located) !== undefined) break;
-    if (located.entry.text === undefined) continue;
-
-    const [paragraph] = paragraphsWithQuote(blocks, located.entry.text);
-    if (paragraph !== undefined && paragraph.line < line) entryAbove = located;
-  }
-  return entryAbove;
-}
-
-function paragraphsWithQuote(blocks: readonly Block[], quote: string): readonly Block[] {
-  return blocks.filter(({ kind, text }) => kind === "text" && hasQuote(text, quote));
-}
-
-function planEntry(located: LocatedEntry, block: Block | undefined, context: Context): void {
-  const { entry, path } = located;
-
-  if (entry.text !== undefined) {
-    planParagraph(located, context);
-  } else if (entry.block === undefined) {
-    planOwnCommand(located, context);
-  } else if (block === undefined) {
-    context.questions.push(ask("unknown-block", locationIn(context.source, path), { quote: entry.block }));
+  if (block === undefined) {
+    // A quote that selects nothing is a question already.
+    if (quoteIn(entry) === undefined) planOwnCommand(located, context);
+  } else if (entry.text !== undefined) {
+    planParagraph(block, located, context);
   } else if (entry.run !== undefined) {
     const command = replacementFor(block, entry.run);
     addPlannedCommand({ block, path, entry, line: block.line, command, written: wholeTextOf(block) }, context);
@@ -199,7 +100,7 @@ function planEntry(located: LocatedEntry, block: Block | undefined, context: Con
       { block, path, entry, line: block.line, command: block.text, written: wholeTextOf(block) },
       context,
     );
-  } else if (block.commands.length === 0 && located.commands.length === 0) {
+  } else if (block.commands.length === 0 && located.parts.length === 0) {
     context.questions.push(ask("block-without-command", locationIn(context.source, path), { blockLine: block.line }));
   } else {
     planCommands(block, located, context);
@@ -217,8 +118,9 @@ function replacementFor({ commands, text }: Block, run: string): string {
 
 function planCommands(block: Block, located: LocatedEntry, context: Context): void {
   const overrides = pairWithCommands(block, located, context);
-  const quotedOutput = block.output.filter((line) => overrides.has(line));
-  const commands = [...block.commands, ...quotedOutput].sort((a, b) => a.line - b.line);
+  const quotedLines = [...block.output, ...block.comments].filter((line) => overrides.has(line));
+  const commands = [...block.commands, ...quotedLines].sort((a, b) => a.line - b.line);
+  const lastCommand = commands.findLast((command) => !block.comments.includes(command));
 
   // These fields are about the block's last command.
   const { expect: _expect, namesCluster: _namesCluster, saveOutput: _saveOutput, ...sharedFields } = located.entry;
@@ -226,23 +128,26 @@ function planCommands(block: Block, located: LocatedEntry, context: Context): vo
 
   for (const command of commands) {
     const override = overrides.get(command);
-    // A command's `on` holds for the rest of its block.
-    on = override?.entry.on ?? on;
-
-    const blockFields = command === commands.at(-1) ? located.entry : sharedFields;
-    const entry: Entry = { ...blockFields, ...override?.entry, on };
+    const blockFields = command === (lastCommand ?? commands.at(-1)) ? located.entry : sharedFields;
+    const entry: Entry = { ...blockFields, on, ...override?.entry };
     // Until the user answers, the command is checked as it is written. That tells why it cannot stay.
-    if (entry.run === UNANSWERED) delete entry.run;
+    if (entry.run === UNANSWERED && !isCommentStep(entry)) delete entry.run;
 
     const location = { block, line: command.line, path: located.path, commandPath: override?.path };
     const written = { text: command.text, lines: [command.line] };
     addPlannedCommand({ ...location, entry, written, command: entry.run ?? command.text }, context);
 
-    if (entry.skip === undefined) on = SAME_SHELL;
+    // A command's `on` holds for the rest of its block.
+    if (!isCommentStep(entry)) on = entry.skip === undefined ? SAME_SHELL : entry.on;
   }
 }
 
-/** Finds the line that each `command` entry quotes. Entries with the same quote take its lines in order. */
+/** Whether the merged entry is for a step that a comment in a code block describes. */
+function isCommentStep({ block, text }: Entry): boolean {
+  return block !== undefined && text !== undefined;
+}
+
+/** Finds the line that each entry below the block's quotes. Entries with the same quote take its lines in order. */
 function pairWithCommands(
   block: Block,
   located: LocatedEntry,
@@ -250,15 +155,24 @@ function pairWithCommands(
 ): ReadonlyMap<Command, LocatedEntry> {
   const overrides = new Map<Command, LocatedEntry>();
 
-  for (const [quote = "", entries] of Map.groupBy(located.commands, ({ entry }) => entry.command)) {
-    const hits = commandsWithQuote(block, quote);
-    if (hits.length !== entries.length || hits.some((hit) => overrides.has(hit))) {
-      const location = { ...locationIn(source, entries[0]?.path ?? located.path), runbookLine: block.line };
-      questions.push(ask("ambiguous-command", location, { quote, count: hits.length, blockLine: block.line }));
-      continue;
-    }
+  for (const entries of Map.groupBy(located.parts, ({ entry }) =>
+    JSON.stringify([entry.command, entry.text]),
+  ).values()) {
+    const { entry, path } = entries[0] ?? located;
+    const quote = quoteIn(entry) ?? "";
+    const hits =
+      entry.text === undefined
+        ? commandsWithQuote(block, quote)
+        : block.comments.filter(({ text }) => hasQuote(text, quote));
 
-    for (const [index, hit] of hits.entries()) overrides.set(hit, entries[index] as LocatedEntry);
+    if (hits.length !== entries.length || hits.some((hit) => overrides.has(hit))) {
+      const location = { ...locationIn(source, path), runbookLine: block.line };
+      questions.push(ask("ambiguous-command", location, { quote, count: hits.length, blockLine: block.line }));
+    } else if (entries.some((part) => lacksAction(part.entry))) {
+      questions.push(ask("paragraph-without-action", locationIn(source, path)));
+    } else {
+      for (const [index, hit] of hits.entries()) overrides.set(hit, entries[index] as LocatedEntry);
+    }
   }
   return overrides;
 }
@@ -269,86 +183,23 @@ function commandsWithQuote({ commands, output }: Block, quote: string): readonly
   return exact.length > 0 ? exact : candidates.filter(({ comment, text }) => hasQuote(`${comment}\n${text}`, quote));
 }
 
-function planParagraph(located: LocatedEntry, context: Context): void {
-  const { entry, path } = located;
-  const { blocks, questions, source } = context;
-  const quote = entry.text ?? "";
-  const hits = paragraphsWithQuote(blocks, quote);
-  const [paragraph] = hits;
+function lacksAction({ run, skip, text }: Entry): boolean {
+  return text !== undefined && run === undefined && skip === undefined;
+}
 
-  if (paragraph === undefined) {
-    questions.push(ask("unknown-paragraph", locationIn(source, path), { quote }));
-  } else if (hits.length > 1) {
-    const lines = hits.map(({ line }) => line);
-    questions.push(ask("ambiguous-paragraph", locationIn(source, path), { quote, lines }));
-  } else if (entry.repeat !== undefined) {
-    planRepeat(entry.repeat, paragraph, located, context);
-  } else if (entry.run === undefined && entry.skip === undefined) {
-    questions.push(ask("paragraph-without-action", locationIn(source, path)));
-  } else {
-    const command = entry.run ?? "";
-    const written = { text: isInlineCode(entry, paragraph) ? command : quote, lines: [paragraph.line] };
-    addPlannedCommand({ block: paragraph, path, entry, line: paragraph.line, command, written }, context);
+function planParagraph(paragraph: Block, { entry, path }: LocatedEntry, context: Context): void {
+  if (lacksAction(entry)) {
+    context.questions.push(ask("paragraph-without-action", locationIn(context.source, path)));
+    return;
   }
+
+  const command = entry.run ?? "";
+  const written = { text: isInlineCode(entry, paragraph) ? command : (entry.text ?? ""), lines: [paragraph.line] };
+  addPlannedCommand({ block: paragraph, path, entry, line: paragraph.line, command, written }, context);
 }
 
 function isInlineCode({ run }: Entry, { kind, text }: Block): boolean {
   return kind === "text" && text.includes(`\`${run}\``);
-}
-
-/** A repeated section may hold repeats of its own, so a few entries can multiply the plan. */
-const MAX_PLANNED_COMMANDS = 500;
-
-function planRepeat(section: string, paragraph: Block, { entry, path }: LocatedEntry, context: Context): void {
-  const plannedCommands = commandsToRepeat(section, context);
-  if (plannedCommands.length === 0) {
-    context.questions.push(ask("nothing-to-repeat", locationIn(context.source, path), { quote: section }));
-    return;
-  }
-  if (context.plannedCommands.length + plannedCommands.length > MAX_PLANNED_COMMANDS) {
-    context.questions.push(ask("too-many-commands", locationIn(context.source, path), { limit: MAX_PLANNED_COMMANDS }));
-    return;
-  }
-
-  const renames = entry.with ?? {};
-  const machines = new Map(
-    Object.entries(renames).map(([from, to]) => [machinesOf(from, context), machinesOf(to, context)]),
-  );
-  for (const planned of plannedCommands) {
-    const copy = {
-      ...planned,
-      command: exchangeWords(planned.command, renames),
-      shells: planned.shells.map((shell) => exchangeWords(shell, renames)),
-      on: machines.get(planned.on) ?? planned.on,
-      name: entry.name ?? nameOf(paragraph, context),
-      repeatedAt: paragraph.line,
-      path: [...planned.path, ...path],
-    };
-    context.plannedCommands.push(copy);
-    context.repeatedSections.set(copy, section);
-  }
-}
-
-/** The steps of a heading or list item. They include what its paragraphs repeat, unless that is the section itself. */
-function commandsToRepeat(
-  section: string,
-  { blocks, repeatedSections, plannedCommands }: Context,
-): readonly PlannedCommand[] {
-  const sectionBlocks = blocks.filter(
-    (block) => isUnder(section, block) || itemsAround(block).some((item) => hasQuote(item, section)),
-  );
-  const lines = new Set(sectionBlocks.map(({ line }) => line));
-  return plannedCommands.filter(
-    (planned) => lines.has(planned.repeatedAt ?? planned.block) && repeatedSections.get(planned) !== section,
-  );
-}
-
-function exchangeWords(text: string, renames: Readonly<Record<string, string>>): string {
-  const longestFirst = Object.keys(renames).sort((a, b) => b.length - a.length);
-  if (longestFirst.length === 0) return text;
-
-  const anyWord = new RegExp(longestFirst.map(wholeWord).join("|"), "g");
-  return text.replaceAll(anyWord, (word) => renames[word] ?? word);
 }
 
 /** Plans what the runbook presumes and does not say, such as its backup. */
@@ -405,7 +256,9 @@ function addPlannedCommand(
     return;
   }
 
-  const previous = plannedCommands.findLast((planned) => planned.how !== "skipped" && planned.part === part);
+  const previous = plannedCommands.findLast(
+    (planned) => planned.how !== "skipped" && planned.part === part && !isCommentStep(planned.entry),
+  );
   const staysInShell = entry.on === SAME_SHELL && previous !== undefined;
   if (entry.on === undefined || (entry.on === SAME_SHELL && !staysInShell)) {
     questions.push(ask("step-without-machine", locationIn(source, commandPath), { quote }));

@@ -26,7 +26,7 @@ export interface PlannedCommand {
   /** For a skipped command, the reason. */
   readonly command: string;
   readonly how: "as written" | "replaced" | "skipped";
-  /** Unset for a command that the plan adds. The copies that a `repeat` makes share this object. */
+  /** Unset for a command that the plan adds. */
   readonly written?: WrittenText;
   /** Its positions in the list of `writtenCommandsOf`. Set when the plan becomes steps. */
   readonly commandIndexes?: readonly number[];
@@ -40,8 +40,6 @@ export interface PlannedCommand {
   readonly planLine?: number;
   /** The variables that the command takes from its shell only because the plan lists them. */
   readonly listed?: readonly string[];
-  /** The line of the paragraph that repeats the command. */
-  readonly repeatedAt?: number;
   /** The fields of the entries that apply to the command. */
   readonly entry: Entry;
 }

@@ -3,6 +3,6 @@
 # It prints one line in hexadecimal, which cannot be confused with a marker or with a background job's output.
 
 if [ -r "${__drillbook_output-}" ]; then
-  printf '\ndrillbook-saved-output:%s\n' "$(tail -c 16384 "$__drillbook_output" | od -An -v -tx1 | tr -d ' \n')"
+  printf '\ndrillbook-saved-output:%s\n' "$(tail -c 65536 "$__drillbook_output" | od -An -v -tx1 | tr -d ' \n')"
   rm -f "$__drillbook_output"
 fi

@@ -39,6 +39,7 @@ type Quote = { readonly quote: string };
 type Name = { readonly name: string };
 /** The names that would have been right. */
 type Known = { readonly known: readonly string[] };
+type Why = { readonly why: string };
 type Lines = { readonly lines: readonly number[] };
 
 export const GIVE_VALUE = 'Add a replacement under "values" in the plan.';
@@ -50,22 +51,34 @@ export const MAP_TO_LOAD_BALANCER =
 export const USE_LOAD_BALANCER = "For the address in front of the control planes, use $LOAD_BALANCER_ADDRESS.";
 export const NO_LOAD_BALANCER = "The drill has no load balancer. Only kind() with several control planes has one.";
 
+/** @param known empty without a drill. */
+function chooseMachines(known: readonly string[]): string {
+  if (known.length === 0) {
+    return 'Replace the "?" with a machine of your drill, such as "workstation" or "each member".';
+  }
+  return `Replace the "?" with one or more of: ${known.join(", ")}.`;
+}
+
 const WORDINGS = {
   // Entries that do not fit the runbook.
   "unknown-section": about<Name & Known>(
     "mistake",
     ({ name, known }) => `There is no section "${name}".${didYouMean(name, known)}`,
   ),
-  "ambiguous-section": about<Name & Lines>(
+  "ambiguous-section": about<Name & Lines & Known>(
     "mistake",
     ({ name, lines }) => `"${name}" matches the headings on lines ${lines.join(", ")}.`,
-    'Write "Parent > Heading", or rename one.',
+    ({ known }) => `Name each section that you skip by its anchor: ${known.join(", ")}.`,
   ),
-  "unknown-block": about<Quote>(
+  "unknown-block": about<Quote & Lines>(
     "mistake",
-    ({ quote }) =>
-      `No code block contains "${quote}" at this point in the runbook. Entries must follow the runbook's order.`,
-    "Correct, move or remove the entry.",
+    ({ quote }) => `No code block contains "${quote}", unless it is in a skipped section.`,
+    "Correct the quote, or remove the entry.",
+  ),
+  "ambiguous-block": about<Quote & Lines>(
+    "mistake",
+    ({ quote, lines }) => `"${quote}" matches the blocks on lines ${lines.join(", ")}.`,
+    "Quote words that only one block has, or the whole block.",
   ),
   "block-without-command": about<{ blockLine: number }>(
     "mistake",
@@ -77,23 +90,39 @@ const WORDINGS = {
     ({ quote, count, blockLine }) => `"${quote}" matches ${count} commands of the block on line ${blockLine}.`,
     "Use text that appears in exactly one command.",
   ),
-  "unknown-paragraph": about<Quote>(
+  "unknown-paragraph": about<Quote & Lines>(
     "mistake",
     ({ quote }) => `No paragraph contains "${quote}", unless it is in a skipped section.`,
+    "Correct the quote, or remove the entry. To select a comment in a code block, put the entry below that block's.",
   ),
   "ambiguous-paragraph": about<Quote & Lines>(
     "mistake",
     ({ quote, lines }) => `"${quote}" matches lines ${lines.join(", ")}.`,
     "Use a longer quote that matches only one paragraph.",
   ),
-  "nothing-to-repeat": about<Quote>(
-    "mistake",
-    ({ quote }) => `No heading or list item "${quote}" has steps before this entry.`,
+  "out-of-order": about<Quote & { line: number; otherLine: number; entryLine: number }>(
+    "answer",
+    ({ entryLine, line, otherLine, quote }) =>
+      `The plan runs "${quote}" (line ${line}) and the step on line ${otherLine} in another order than the runbook. That step's entry is on line ${entryLine} of the plan.`,
+    "Put the entries in the runbook's order. If a reader would follow the plan's order, say why: add \"reason\" to this entry.",
   ),
-  "too-many-commands": about<{ limit: number }>(
+
+  // Entries and fields that have no effect.
+  "entry-without-effect": about<Why>("mistake", ({ why }) => `This entry has no effect, because ${why}.`, "Remove it."),
+  "field-without-effect": about<Name & Why>(
     "mistake",
-    ({ limit }) => `With this repeat, the plan has more than ${limit} commands.`,
-    "Remove a repeat, or repeat a smaller section.",
+    ({ name, why }) => `"${name}" has no effect here, because ${why}.`,
+    ({ name }) => `Remove "${name}" from this entry.`,
+  ),
+  "with-without-effect": about<Name>(
+    "mistake",
+    ({ name }) => `"${name}" under "with" changes no command that this entry runs.`,
+    'Correct or remove it. A key matches only whole words, such as "--name=a". To choose the machine, use "on".',
+  ),
+  "needless-reason": about(
+    "mistake",
+    () => '"reason" has no effect here, because this entry runs in the runbook\'s order.',
+    'Remove "reason" from this entry.',
   ),
 
   // Entries that are incomplete or misplaced.
@@ -110,7 +139,7 @@ const WORDINGS = {
     "mistake",
     () => 'A "command" entry must follow a "block" entry that has neither "run" nor "skip".',
   ),
-  "paragraph-without-action": about("mistake", () => 'A "text" entry needs "run", "repeat" or "skip".'),
+  "paragraph-without-action": about("mistake", () => 'A "text" entry needs "run" or "skip".'),
   "preparation-without-machine": about("mistake", () => 'Add "on" to say which machines run this entry.'),
   "step-without-machine": about<Quote>("mistake", ({ quote }) => `Add "on" to say where "${quote}" runs.`),
 
@@ -192,21 +221,43 @@ const WORDINGS = {
   ),
 
   // A `?` in the plan.
-  "unanswered-backup-machines": about("answer", () => "On which hosts does your backup job leave its snapshot?"),
-  "unanswered-backup-file": about("answer", () => "At which path does your backup job leave its snapshot?"),
-  "unanswered-machine": about<Name & Lines>("answer", ({ name, lines }) => {
-    const use = `${lines.length === 1 ? "line" : "lines"} ${lines.join(", ")}`;
-    return `Which machine is meant by "${name}"${lines.length === 0 ? "" : ` (${use})`}?`;
-  }),
-  "unanswered-value": about<Name>("answer", ({ name }) => `Which value should the drill use for ${name}?`),
+  "unanswered-backup-machines": about<Known>(
+    "answer",
+    () => "On which hosts does your backup job leave its snapshot?",
+    ({ known }) => chooseMachines(known),
+  ),
+  "unanswered-backup-file": about(
+    "answer",
+    () => "At which path does your backup job leave its snapshot?",
+    'Replace the "?" with that path, such as /var/backups/etcd.db.',
+  ),
+  "unanswered-machine": about<Name & Lines & Known>(
+    "answer",
+    ({ name, lines }) => {
+      const use = `${lines.length === 1 ? "line" : "lines"} ${lines.join(", ")}`;
+      return `Which machine is meant by "${name}"${lines.length === 0 ? "" : ` (${use})`}?`;
+    },
+    ({ known }) => chooseMachines(known),
+  ),
+  "unanswered-value": about<Name>(
+    "answer",
+    ({ name }) => `Which value should the drill use for ${name}?`,
+    'Replace the "?" with text, or with a variable such as $NODE_NAME or $NODE_ADDRESS. To keep the text as it is, repeat it as the value.',
+  ),
+  "unanswered-field": about<Name>(
+    "answer",
+    ({ name }) => `This entry's "${name}" is not filled in.`,
+    ({ name }) => `Replace the "?", or remove "${name}".`,
+  ),
   "unanswered-skip": about<Name>(
     "answer",
     ({ name }) => `Is the section "${name}" part of this recovery?`,
     'If it is, remove it from "skip". Otherwise, replace the "?" with your reason.',
   ),
-  "unanswered-on": about<Quote & Lines>(
+  "unanswered-on": about<Quote & Lines & Known>(
     "answer",
     ({ lines: [line], quote }) => `Where does "${quote}"${line === undefined ? "" : ` (line ${line})`} run?`,
+    ({ known }) => `${chooseMachines(known)} If a reader would not run it, replace "on" with "skip: REASON".`,
   ),
   "unanswered-may-fail": about<Lines>(
     "answer",
@@ -223,18 +274,21 @@ const WORDINGS = {
   ),
 
   // Text that the plan does not account for.
-  "no-steps": about("answer", () => "The plan has no recovery steps to run."),
-  "unclosed-fence": about("answer", () => "The block has no closing fence."),
-  "unplanned-block": about<Quote>(
+  "no-steps": about(
+    "answer",
+    () => "The plan has no recovery steps to run.",
+    'Under "steps", add an entry for a block, or one with "text" and "run" for a step in prose.',
+  ),
+  "unclosed-fence": about(
+    "answer",
+    () => "The block has no closing fence.",
+    'Add the fence to the runbook, or give the block\'s entry "run" or "skip".',
+  ),
+  "unplanned-block": about<Quote & { words: string; entry: string | undefined }>(
     "block",
     ({ quote }) => `The block "${quote}" is not in the plan.`,
-    "Add an entry that says where it runs, or why it is skipped.",
-  ),
-  "other-machine": about<Quote & { machines: string; entry: string }>(
-    "answer",
-    ({ machines, quote }) => `The text says "${quote}", but the plan runs this on ${machines}.`,
-    ({ entry, quote }) =>
-      `Correct "on" in ${entry}. If the plan is right, add despite: ${JSON.stringify(quote)} to that entry.`,
+    ({ entry, words }) =>
+      `Add { block: ${JSON.stringify(words)}, on: MACHINE } ${entry === undefined ? 'at the start of "steps"' : `after the entry at ${entry}`}. To skip the block, write "skip: REASON" instead of "on".`,
   ),
   "new-section": about<Name>(
     "review",
@@ -266,6 +320,16 @@ const WORDINGS = {
     ({ known, name }) =>
       `To break ${name}, give the fault targets: { nodes: ["${name}"] } in drill.ts. ` +
       `If ${name} is only an example, add ${listOf(known.map((host) => `"${host}: failed"`))} under "machines".`,
+  ),
+  "login-to-one-machine": about<Quote & { machines: string; entry: string; opensShell: boolean }>(
+    "answer",
+    ({ machines, quote }) =>
+      `The plan runs this on ${machines}, but "${excerpt(quote)}" goes to the same host every time.`,
+    ({ entry, opensShell, quote }) => {
+      const perHost = `Replace the entry at ${entry} with one entry for each host, each with one machine as "on". Change the host with "with: { OLD: NEW }".`;
+      const skip = `Or add { command: ${JSON.stringify(quote)}, skip: REASON } below it, so that each machine runs the block itself.`;
+      return opensShell ? `${perHost} ${skip}` : perHost;
+    },
   ),
   "unset-variable": about<Subject>(
     "variable",

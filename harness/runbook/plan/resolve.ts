@@ -1,14 +1,18 @@
 /** Applies a plan to its runbook and its drill, and collects the open questions, before anything starts. */
 import { unique, withSeverity } from "../../core/index.ts";
+import { withoutComments } from "../commands/lines.ts";
 import type { Snippet } from "../commands/snippet.ts";
+import { isAddress } from "../markdown/hosts.ts";
 import { checkCommand, snippetOf } from "./check-commands.ts";
+import { checkEffects } from "./check-effects.ts";
 import { checkApiHosts, mayMeanLoadBalancer } from "./check-load-balancer.ts";
-import { checkLocations } from "./check-locations.ts";
+import { checkLogin } from "./check-logins.ts";
 import { checkMemberIds, checkReplacedMember } from "./check-members.ts";
-import { checkPlannedCommand } from "./check-planned-command.ts";
+import { checkPlannedCommand, type CommandInContext } from "./check-planned-command.ts";
 import { checkSavedOutputs } from "./check-saved-outputs.ts";
 import { checkRestore } from "./check-snapshots.ts";
-import { unansweredMayFailsIn } from "./may-fail.ts";
+import { quoteIn } from "./locate-entries.ts";
+import { ownEntryOf, unansweredMayFailsIn } from "./may-fail.ts";
 import { UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { buildPlan, type Plan } from "./plan.ts";
 import {
@@ -31,27 +35,28 @@ import { expandMachineNames, machineNames, withSiteVariables, withValues, type R
  */
 export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
   const source = withSiteVariables(given, env);
-  const plan = buildPlan(source);
+  const { entries, ...plan } = buildPlan(source);
   const plannedCommands = withValues(plan.plannedCommands, source, env);
-  const found = [
-    ...unansweredIn(source.plan, [], source, plannedCommands),
-    ...unansweredDiagnostics(plannedCommands, source),
-    ...plan.questions,
-    ...checkLocations(plan.plannedCommands, source, env),
-  ];
 
-  const running = plannedCommands.filter(({ command, how }) => how !== "skipped" && !command.startsWith(UNANSWERED));
+  // Nothing is reported about a comment.
+  const checked = plannedCommands.map((planned) => ({ ...planned, command: withoutComments(planned.command) }));
+  const running = checked.filter(({ command, how }) => how !== "skipped" && !command.startsWith(UNANSWERED));
+
+  const withoutEffect = [...checkEffects(entries, plan.plannedCommands, source)];
+  const unanswered = unansweredIn(source.plan, [], { source, env, plannedCommands: checked }).filter(
+    ({ path }) => !withoutEffect.some((refusal) => refusal.path?.join() === path?.join()),
+  );
+  const found = [...unanswered, ...unansweredDiagnostics(plannedCommands, source), ...plan.questions, ...withoutEffect];
+
   if (env !== null) {
-    found.push(
-      ...running.flatMap((planned) => unknownChoices(planned, env, locationIn(source, planned.path.slice(0, 2)))),
-    );
+    found.push(...running.flatMap((planned) => unknownChoices(planned, env, locationIn(source, planned.path))));
   }
 
   const chosen = running.filter((planned) => isInVariant(planned, env));
   const snippets: Snippet[] = [];
   const chosenSnippets: Snippet[] = [];
   for (const [index, planned] of chosen.entries()) {
-    const entryPath = planned.path.slice(0, 2);
+    const entryPath = planned.path;
     const snippet = snippetOf(planned, source, env);
     snippets.push(snippet);
 
@@ -61,15 +66,19 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
     chosenSnippets.push(planned.entry.snapshot === undefined ? snippet : { ...snippet, mayFail: true });
     if (planned.entry.snapshot !== undefined) continue;
 
-    const written = plan.plannedCommands[plannedCommands.indexOf(planned)]?.command ?? "";
+    const written = plan.plannedCommands[checked.indexOf(planned)]?.command ?? "";
     const location = {
       ...locationIn(source, planned.planLine === undefined ? planned.line : planned.path),
       after: entryPath,
     };
     const inContext = { planned, snippet, location, written, source, earlier: chosen.slice(0, index) };
-    found.push(
+    const ofCommand = [
       ...checkPlannedCommand(inContext, env),
       ...checkCommand(inContext, snippets.slice(0, index), env),
+    ];
+    found.push(
+      ...ofCommand.map((question) => withEntryInFix(question, inContext)),
+      ...checkLogin(inContext, env),
       ...checkRestore(inContext, env),
       ...checkSavedOutputs(inContext, env),
       ...checkApiHosts(inContext, env),
@@ -87,6 +96,19 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
   // A warning needs no answer.
   const warnings = withSeverity(open, "warning").map((warning) => ({ ...warning, fix: undefined }));
   return { ...plan, plannedCommands, questions, warnings, snippets: chosenSnippets };
+}
+
+/** Says which entry to change, if the question is shown at a line of the runbook. */
+function withEntryInFix(question: Question, { planned, source }: CommandInContext): Question {
+  const { fix, path, topic } = question;
+  if (topic !== "command" || fix === undefined || path !== undefined) return question;
+
+  const { entry, isNew, path: entryPath } = ownEntryOf(planned, source);
+  const place = `${source.planFile}:${source.lineOf(entryPath)}`;
+  const hint = isNew
+    ? `For this command alone, add an entry with command: ${JSON.stringify(entry.command)} below ${place}.`
+    : `Its entry is at ${place}.`;
+  return { ...question, fix: `${fix} ${hint}` };
 }
 
 /** Words in the name of a value that usually exists only once a command has printed it. */
@@ -140,54 +162,64 @@ function unansweredDiagnostics(plannedCommands: readonly PlannedCommand[], sourc
   return [ask("unanswered-may-fail", locationIn(source, path), { lines })];
 }
 
+interface Context {
+  readonly source: RunbookSource;
+  readonly env: RunEnv | null;
+  readonly plannedCommands: readonly PlannedCommand[];
+}
+
 /** Asks for each other `?` in the plan. */
-function unansweredIn(
-  value: unknown,
-  path: PlanPath,
-  source: RunbookSource,
-  plannedCommands: readonly PlannedCommand[],
-): readonly Question[] {
+function unansweredIn(value: unknown, path: PlanPath, context: Context): readonly Question[] {
   if (typeof value !== "object" || value === null) return [];
 
   return Object.entries(value).flatMap(([key, field]) => {
     if (key === "mayFail") return [];
 
     const fieldPath = [...path, Array.isArray(value) ? Number(key) : key];
-    return field === UNANSWERED
-      ? askForField(key, value, locationIn(source, fieldPath), plannedCommands)
-      : unansweredIn(field, fieldPath, source, plannedCommands);
+    if (field !== UNANSWERED) return unansweredIn(field, fieldPath, context);
+
+    const location = locationIn(context.source, fieldPath);
+    const isFieldOfEntry = typeof path.at(-1) === "number";
+    return isFieldOfEntry ? askForField(key, value, location, context) : askForKey(key, location, context);
   });
 }
 
-/** Names the first line of each block that runs there. */
-function askForMachine(name: string, location: QuestionLocation, plannedCommands: readonly PlannedCommand[]): Question {
-  const ownCommands = plannedCommands.filter(({ block, entry }) => entry.on === name && block > 0);
-  return ask("unanswered-machine", location, { name, lines: unique(ownCommands.map(({ line }) => line)) });
-}
-
-function askForField(
-  key: string,
-  entry: Entry,
-  location: QuestionLocation,
-  plannedCommands: readonly PlannedCommand[],
-): Question {
+/** Asks for a `?` under `machines`, `skip`, `values` or `with`. */
+function askForKey(name: string, location: QuestionLocation, { env, plannedCommands }: Context): readonly Question[] {
   const list = location.path?.[0];
-  if (list === "machines") return askForMachine(key, location, plannedCommands);
-  if (list === "values") return ask("unanswered-value", location, { name: key });
-  if (list === "skip") return ask("unanswered-skip", location, { name: key });
-  if (list === "before" && entry.snapshot !== undefined) {
-    return ask(key === "on" ? "unanswered-backup-machines" : "unanswered-backup-file", location);
+  if (list === "skip") return [ask("unanswered-skip", location, { name })];
+
+  if (list === "machines") {
+    const ownCommands = plannedCommands.filter(({ block, entry }) => entry.on === name && block > 0);
+    const lines = unique(ownCommands.map(({ line }) => line));
+    const known = env === null ? [] : machineNames(env, "recovery");
+    return [ask("unanswered-machine", location, { name, lines, known })];
   }
 
-  const quote = entry.command ?? entry.block ?? entry.text ?? entry.run ?? UNANSWERED;
-  if (key !== "on") return ask("unanswered-run", location, { quote });
+  // A value that only skipped text has needs no answer.
+  const isUsed = plannedCommands.some(({ command, how }) => how !== "skipped" && command.includes(name));
+  return isUsed || list !== "values" ? [ask("unanswered-value", location, { name })] : [];
+}
+
+function askForField(name: string, entry: Entry, location: QuestionLocation, context: Context): Question {
+  const { env, plannedCommands, source } = context;
+  const quote = quoteIn(entry) ?? entry.run ?? UNANSWERED;
+
+  if (name === "snapshot") return ask("unanswered-backup-file", location);
+  if (name === "run") return ask("unanswered-run", location, { quote });
+  if (name !== "on") return ask("unanswered-field", location, { name });
+
+  const part = location.path?.[0] === "before" ? "preparation" : "recovery";
+  const ofPlan = Object.keys(source.plan.machines ?? {}).filter((words) => !isAddress(words));
+  const known = env === null ? [] : unique([...machineNames(env, part), ...ofPlan]);
+  if (entry.snapshot !== undefined) return ask("unanswered-backup-machines", location, { known });
 
   const entryPath = location.path?.slice(0, 2).join();
   const ownCommands = plannedCommands.filter(({ commandPath, path }) =>
     [path.join(), commandPath?.join()].includes(entryPath),
   );
   const lines = ownCommands.filter(({ block }) => block > 0).map(({ line }) => line);
-  return ask("unanswered-on", { ...location, runbookLine: lines[0] }, { quote, lines });
+  return ask("unanswered-on", { ...location, runbookLine: lines[0] }, { quote, lines, known });
 }
 
 function unknownChoices(

@@ -98,7 +98,7 @@ function isProseOnly({ block }: Item, blocks: readonly Block[], plannedCommands:
 }
 
 function isStep({ line }: Block, plannedCommands: readonly PlannedCommand[]): boolean {
-  return plannedCommands.some(({ block, repeatedAt }) => (repeatedAt ?? block) === line);
+  return plannedCommands.some(({ block }) => block === line);
 }
 
 function itemsOf(block: Block, plannedCommands: readonly PlannedCommand[]): readonly Item[] {

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { posix } from "node:path";
 import { millisecondsOf, unique } from "../../core/index.ts";
-import type { StepCondition } from "../../ledger/index.ts";
+import type { ReorderedEntry, StepCondition } from "../../ledger/index.ts";
 import { variablePrefix } from "../../sandbox/store/index.ts";
 import { hostsOfPlan } from "./mapped-hosts.ts";
 import { mayFailEditFor } from "./may-fail.ts";
@@ -65,6 +65,7 @@ export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, 
       exceptions: plan.plannedCommands.flatMap(({ command, how, line, quote = "", written }) =>
         how === "as written" || written === undefined ? [] : [{ line, how, quote, answer: command }],
       ),
+      reordered: reorderedEntriesOf(plan.plannedCommands.filter((planned) => isInVariant(planned, env))),
       skippedSections: Object.keys(source.plan.skip ?? {}),
       waivers: [
         ...plan.plannedCommands.flatMap((planned) => waiversOfCommand(planned, source, isInVariant(planned, env))),
@@ -74,6 +75,13 @@ export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, 
       unreviewed: plan.unreviewed.map(({ line }) => line),
     },
   };
+}
+
+function reorderedEntriesOf(plannedCommands: readonly PlannedCommand[]): ReorderedEntry[] {
+  const running = plannedCommands.filter(({ how }) => how !== "skipped");
+  const firstCommands = running.filter((planned, index) => !isSameBlock(planned, running[index - 1]));
+
+  return firstCommands.flatMap(({ entry: { reason }, line }) => (reason === undefined ? [] : { line, reason }));
 }
 
 function withIndexes(
@@ -257,7 +265,8 @@ function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: numbe
   const usedOutputs = savedOutputsIn(command, source);
   if (usedOutputs.length > 0) step.usedOutputs = usedOutputs;
   if (entry.saveOutput !== undefined) {
-    step.savedOutput = { name: entry.saveOutput, printScript: printOutputScriptOf(planned) };
+    const output = typeof entry.saveOutput === "string" ? { name: entry.saveOutput } : entry.saveOutput;
+    step.savedOutput = { ...output, printScript: printOutputScriptOf(planned) };
   }
 
   const mayFailEdit = mayFailEditFor(planned, source);

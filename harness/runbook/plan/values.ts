@@ -8,7 +8,7 @@ import { shellsAfter, withoutTerminalFlag } from "../commands/shells.ts";
 import { PLACEHOLDER, syntaxNodes } from "../commands/split.ts";
 import { hostsOf, isAddress, looksLikeHost } from "../markdown/hosts.ts";
 import { excerpt } from "../markdown/blocks.ts";
-import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
+import { outputNameOf, UNANSWERED, type RunbookSource } from "./plan-file.ts";
 import { machineMapOf, wholeWord } from "./plan.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
@@ -70,6 +70,12 @@ export function expandMachineNames(target: string, { members, roles, workers = [
   });
 }
 
+/** Whether the command runs on more than one machine. */
+export function runsOnSeveral({ on }: PlannedCommand, env: RunEnv | null): boolean {
+  if (on === null) return false;
+  return env === null ? /each |,/.test(on) : expandMachineNames(on, env).length > 1;
+}
+
 /** Lists the machine names that a step can run on. */
 export function machineNames({ nodes, roles, workers = [] }: RunEnv, part: RunbookPart): readonly string[] {
   const groups = roles[part].flatMap((role) => (role.endsWith("-1") ? [`each ${role.slice(0, -2)}`] : []));
@@ -103,7 +109,7 @@ function isOfNamedMachine(name: string, env: RunEnv | null): boolean {
 
 /** The names that the plan's entries give as `saveOutput`. */
 export function savedOutputNames({ plan: { before = [], steps = [] } }: RunbookSource): readonly string[] {
-  return unique([...before, ...steps].flatMap(({ saveOutput }) => saveOutput ?? []));
+  return unique([...before, ...steps].flatMap((entry) => outputNameOf(entry) ?? []));
 }
 
 /** The names of the saved outputs that a command uses, once its values are put in. */
@@ -172,7 +178,7 @@ export function withValues(
   const { values = {} } = source.plan;
 
   const filled: PlannedCommand[] = [];
-  for (const written of plannedCommands) {
+  for (const written of withEntryValues(plannedCommands, source)) {
     const planned = written.how === "skipped" ? written : fillValues(written, source, env);
     const earlierOnMachine = filled.filter(({ on }) => on === planned.on);
     const unset = findUnsetVariables(planned, earlierOnMachine);
@@ -212,10 +218,10 @@ export function isPlaceholder(key: string, runbookText: string): boolean {
 }
 
 /** Marks a command as `replaced` if a value of the plan changes its program or a flag, not just a name or path. */
-function markReplaced(planned: PlannedCommand, { plan, text }: RunbookSource): PlannedCommand {
+function markReplaced(planned: PlannedCommand, values: Values, { text }: RunbookSource): PlannedCommand {
   if (planned.how !== "as written") return planned;
 
-  for (const [key, value] of Object.entries(plan.values ?? {})) {
+  for (const [key, value] of Object.entries(values)) {
     if (!new RegExp(wholeWord(key)).test(planned.command)) continue;
 
     const isName = isPlaceholder(key, text) || /^(?!-)[^\s=]*[\d./@-][^\s=]*$/.test(key);
@@ -238,8 +244,10 @@ function toRunPlaceholders(value: string, source: RunbookSource): string {
   });
 }
 
+type Values = Readonly<Record<string, string>>;
+
 interface Substitution {
-  /** The key under `values` or `machines`. */
+  /** The key under `values`, `with` or `machines`. */
   readonly key: string;
   readonly pattern: string;
   readonly replacement: string;
@@ -247,11 +255,51 @@ interface Substitution {
   readonly isLiteral?: (match: string) => boolean;
 }
 
-/** Substitutes all values in one pass, longest key first, so that substituted text is never replaced again. */
+/** Applies each entry's `with`. */
+function withEntryValues(plannedCommands: readonly PlannedCommand[], source: RunbookSource): readonly PlannedCommand[] {
+  // The shell that `ssh etcd-1` opens is another one if `with` has changed the host.
+  const latestRuns = new Map<string, string>();
+
+  return plannedCommands.map((planned) => {
+    if (planned.how === "skipped") return planned;
+
+    const command = planned.how === "replaced" ? toRunPlaceholders(planned.command, source) : planned.command;
+    const shells = planned.shells.map((opener) => latestRuns.get(opener) ?? opener);
+    const filled = fillEntryValues({ ...planned, command, shells }, planned.entry.with ?? {}, source);
+
+    latestRuns.set(planned.command, planned.entry.with === undefined ? planned.command : filled.command);
+    return filled;
+  });
+}
+
+/** Puts the values of a `with` into a command. A variable is replaced where it is read, so later steps don't inherit it. */
+export function fillEntryValues(planned: PlannedCommand, values: Values, source: RunbookSource): PlannedCommand {
+  const reads = answeredIn(values)
+    .filter(([key]) => isShellVariable(key, source.text))
+    .map(([key, value]) => ({
+      key,
+      pattern: String.raw`\$(?:${key}\b|\{${key}\})`,
+      replacement: toRunPlaceholders(value, source),
+    }));
+
+  return substitute(markReplaced(planned, values, source), [...valueSubstitutions(values, source), ...reads], source);
+}
+
 function fillValues(planned: PlannedCommand, source: RunbookSource, env: RunEnv | null): PlannedCommand {
-  const text = planned.how === "replaced" ? toRunPlaceholders(planned.command, source) : planned.command;
-  const substitutions = [...valueSubstitutions(source), ...hostSubstitutions(source, env)];
-  if (substitutions.length === 0) return { ...planned, command: text };
+  const { values = {} } = source.plan;
+  const isSetByEntry = (key: string): boolean =>
+    Object.hasOwn(planned.entry.with ?? {}, key) && isShellVariable(key, source.text);
+  const ofValues = valueSubstitutions(values, source).filter(({ key }) => !isSetByEntry(key));
+
+  return substitute(markReplaced(planned, values, source), [...ofValues, ...hostSubstitutions(source, env)], source);
+}
+
+/** Substitutes in one pass, longest key first, so that substituted text is never replaced again. */
+function substitute(planned: PlannedCommand, given: readonly Substitution[], source: RunbookSource): PlannedCommand {
+  if (given.length === 0) return planned;
+
+  const text = planned.command;
+  const substitutions = [...given];
 
   // With `TOKEN: $TOKEN`, the key must not match inside `{{TOKEN}}`.
   const savedOutputs = savedOutputsIn(text, source).map((name) => `{{${name}}}`);
@@ -267,7 +315,7 @@ function fillValues(planned: PlannedCommand, source: RunbookSource, env: RunEnv 
     return replacement;
   });
 
-  const filled = { ...markReplaced(planned, source), command };
+  const filled = { ...planned, command };
   const [quote] = literalKeys;
   if (filled.how !== "as written" || quote === undefined) return filled;
   return { ...filled, how: "replaced", quote, replacesOnlyNames: true };
@@ -284,10 +332,12 @@ function isLiteralText(text: string): boolean {
   return !BLANK_TO_FILL.test(unquoted(text)) && text.search(PLACEHOLDER) === -1;
 }
 
-function valueSubstitutions(source: RunbookSource): readonly Substitution[] {
-  const answered = Object.entries(source.plan.values ?? {}).filter(([, value]) => value !== UNANSWERED);
+function answeredIn(values: Values): readonly (readonly [string, string])[] {
+  return Object.entries(values).filter(([, value]) => value !== UNANSWERED);
+}
 
-  return answered.map(([key, value]) => {
+function valueSubstitutions(values: Values, source: RunbookSource): readonly Substitution[] {
+  return answeredIn(values).map(([key, value]) => {
     const replacement = toRunPlaceholders(value, source);
     if (!isShellVariable(key, source.text)) {
       return { key, pattern: wholeWord(key), replacement, isLiteral: isLiteralText };
@@ -336,8 +386,8 @@ export function findUnsetVariables(
   return variablesReadBy(planned.command).filter((name) => !isSet(name));
 }
 
-/** Leaves out variables with a default, and special ones such as `$1`. */
-function variablesReadBy(command: string): readonly string[] {
+/** Lists the variables that a command reads. Leaves out those with a default, and special ones such as `$1`. */
+export function variablesReadBy(command: string): readonly string[] {
   const names = syntaxNodes(command).flatMap((node) => {
     if (node.type === "SimpleExpansion") return [node.text.slice(1)];
     if (node.type !== "ParameterExpansion") return [];

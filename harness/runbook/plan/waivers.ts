@@ -1,16 +1,12 @@
-/** Lists the commands that a plan skips, replaces or allows to fail. `compare` reports each new one. */
+/** Lists the commands that a plan skips, replaces, reorders or allows to fail. `compare` reports each new one. */
 import type { Waiver } from "../../ledger/index.ts";
-import { blocksOf } from "../markdown/markdown.ts";
-import { isUnder } from "../markdown/blocks.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
+import { skippedBlocks } from "./skipped-text.ts";
 import { isPlaceholder } from "./values.ts";
 
-export function waiversOfSkippedSections({ file, plan, text }: RunbookSource): readonly Waiver[] {
-  const sections = Object.keys(plan.skip ?? {});
-
-  return blocksOf(text, file)
-    .filter((block) => sections.some((section) => isUnder(section, block)))
+export function waiversOfSkippedSections(source: RunbookSource): readonly Waiver[] {
+  return skippedBlocks(source)
     .flatMap(({ commands }) => commands)
     .map((command) => ({ how: "skipped", command: command.text }));
 }
@@ -29,6 +25,7 @@ export function waiversOfCommand(
   if (entry.mayFail === true) waivers.push({ how: "may-fail", command });
   if (entry.expect === "failure") waivers.push({ how: "must-fail", command });
   if (entry.retry !== undefined) waivers.push({ how: "retried", command });
+  if (entry.reason !== undefined) waivers.push({ how: "reordered", command: `${command} (${entry.reason})` });
   return waivers;
 }
 
@@ -41,13 +38,15 @@ function isReplacedByPlan(
   if (replacesOnlyNames) return false;
 
   const isPlansCommand = (entry.run ?? entry.snapshot) !== undefined;
-  const isChangedByValue = Object.hasOwn(plan.values ?? {}, quote);
+  const isChangedByValue = Object.hasOwn({ ...plan.values, ...entry.with }, quote);
   return how === "replaced" && (isPlansCommand || isChangedByValue);
 }
 
 /** An operator fills in a placeholder, too. But replacing literal text can hide a typo or a hard-coded host. */
 export function waiversOfSubstitutions({ plan, text }: RunbookSource): readonly Waiver[] {
-  const literalValues = Object.entries(plan.values ?? {}).filter(([key]) => !isPlaceholder(key, text));
+  const entries = [...(plan.before ?? []), ...(plan.steps ?? [])];
+  const values = [plan.values, ...entries.map((entry) => entry.with)].flatMap((record) => Object.entries(record ?? {}));
+  const literalValues = values.filter(([key]) => !isPlaceholder(key, text));
   const substitutions = [...literalValues, ...Object.entries(plan.machines ?? {})];
 
   return substitutions.map(([key, value]) => ({ how: "substituted", command: `"${key}" with "${value}"` }));

@@ -3,7 +3,7 @@ import type { PlannedCommand } from "./planned-command.ts";
 
 /** A command as the runbook has it, however often and on however many machines it runs. */
 export interface WrittenCommand extends Pick<PlannedCommand, "how" | "line"> {
-  /** What the plan makes of it: one command, and one more for each `repeat`. */
+  /** What the plan makes of it: one command for each entry of its block. */
   readonly planned: readonly PlannedCommand[];
 }
 
@@ -11,11 +11,12 @@ export interface WrittenCommand extends Pick<PlannedCommand, "how" | "line"> {
 export function writtenCommandsOf(plannedCommands: readonly PlannedCommand[]): readonly WrittenCommand[] {
   const commands: WrittenCommand[] = [];
 
-  for (const [written, planned] of Map.groupBy(plannedCommands, (command) => command.written)) {
-    const first = planned.find(({ how }) => how === "replaced") ?? planned[0];
-    if (written === undefined || first === undefined) continue;
+  for (const planned of Map.groupBy(plannedCommands, ({ written }) => JSON.stringify(written)).values()) {
+    const running = planned.filter(({ how }) => how !== "skipped");
+    const first = running.find(({ how }) => how === "replaced") ?? running[0] ?? planned[0];
+    if (first?.written === undefined) continue;
 
-    commands.push(...written.lines.map((line) => ({ line, how: first.how, planned })));
+    commands.push(...first.written.lines.map((line) => ({ line, how: first.how, planned })));
   }
   return commands;
 }

@@ -2,7 +2,7 @@
 import { excerpt, hasQuote, type Block } from "../../markdown/blocks.ts";
 import { isAddress } from "../../markdown/hosts.ts";
 import { UNANSWERED } from "../../plan/plan-file.ts";
-import { unskippedBlocks } from "../../plan/plan.ts";
+import { unskippedBlocks } from "../../plan/skipped-text.ts";
 import type { PlannedCommand } from "../../plan/planned-command.ts";
 import type { Question } from "../../plan/question.ts";
 import { paragraphQuoteOf, quoteOf } from "../../plan/quotes.ts";
@@ -16,7 +16,7 @@ const MAX_LABEL_LENGTH = 60;
 
 export function changeMenu(context: MenuContext): Menu {
   const { machines = {}, skip = {}, values = {} } = context.source.plan;
-  const steps = context.plan.plannedCommands.filter(({ block, repeatedAt }) => block > 0 && repeatedAt === undefined);
+  const steps = context.plan.plannedCommands.filter(({ block }) => block > 0);
   const ownMachines = Object.entries(machines).filter(([name, target]) => !isAddress(name) || !(target in machines));
 
   const optionsBySubject: Record<string, readonly Option[]> = {
@@ -111,14 +111,12 @@ function quoteFor(paragraph: Block, { source }: MenuContext): string | undefined
 }
 
 function unplannedParagraphs({ plan, source }: MenuContext): readonly Block[] {
-  const plannedLines = new Set(plan.plannedCommands.map(({ block, repeatedAt }) => repeatedAt ?? block));
+  const plannedLines = new Set(plan.plannedCommands.map(({ block }) => block));
   return unskippedBlocks(source).filter(({ kind, line }) => kind === "text" && !plannedLines.has(line));
 }
 
 function addParagraph(paragraph: Block, context: MenuContext): Edit {
-  const above = context.plan.plannedCommands.filter(
-    ({ line, part, repeatedAt }) => part === "recovery" && (repeatedAt ?? line) < paragraph.line,
-  );
+  const above = context.plan.plannedCommands.filter(({ line, part }) => part === "recovery" && line < paragraph.line);
   const indexes = above.flatMap(({ commandPath, path }) => [path.at(-1), commandPath?.at(-1) ?? -1].map(Number));
 
   return (document) => {

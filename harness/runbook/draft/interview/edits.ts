@@ -13,7 +13,7 @@ const SKIPPED: Fields = { skip: NOT_A_STEP, run: undefined, mayFail: undefined }
 
 /** Leaves out the copies that `repeat` has made, because they have no entries of their own. */
 export function runningCommandsOf({ plan }: PlanState): readonly PlannedCommand[] {
-  return plan.plannedCommands.filter(({ how, repeatedAt }) => how !== "skipped" && repeatedAt === undefined);
+  return plan.plannedCommands.filter(({ how }) => how !== "skipped");
 }
 
 export function setFields(document: Document, entry: PlanPath, fields: Fields): void {

@@ -1,4 +1,5 @@
 /** Asks what the runbook's names for machines and its placeholders stand for. */
+import { outputNameOf } from "../../plan/plan-file.ts";
 import { LOAD_BALANCER_VARIABLE } from "../../../sandbox/cluster/index.ts";
 import { excerpt } from "../../markdown/blocks.ts";
 import { variablePrefix } from "../../../sandbox/store/index.ts";
@@ -76,7 +77,7 @@ function outputMenu(name: string, context: MenuContext): Menu {
   const newVariable = ["SAVED", ...(name.toUpperCase().match(/[A-Z\d]+/g) ?? []), "OUTPUT"].join("_");
 
   const options = earlier.toReversed().map((planned): Option => {
-    const { saveOutput = newVariable } = planned.entry;
+    const saveOutput = outputNameOf(planned.entry) ?? newVariable;
     const edit: Edit = (document) => {
       editCommands(
         [planned],

@@ -94,7 +94,7 @@ function subjectOf(question: Question, context: MenuContext): Subject | undefine
   }
 }
 
-const LOCATION_RULES: ReadonlySet<Question["rule"]> = new Set(["unanswered-on", "other-machine", "program-elsewhere"]);
+const LOCATION_RULES: ReadonlySet<Question["rule"]> = new Set(["unanswered-on", "program-elsewhere"]);
 
 function commandSubjectOf(question: Question, context: MenuContext): Subject | undefined {
   const { isMissingDependency, rule, topic } = question;
@@ -105,7 +105,7 @@ function commandSubjectOf(question: Question, context: MenuContext): Subject | u
   if (planned === undefined || planned.block === 0) return undefined;
 
   if (LOCATION_RULES.has(rule)) {
-    const first = rule === "other-machine" ? planned : leadingCommandOf(planned, context);
+    const first = leadingCommandOf(planned, context);
     return { kind: "location", name: first.line, menu: (problems) => locationMenu(first, problems, context) };
   }
 

@@ -124,10 +124,5 @@ function locationsFor(planned: PlannedCommand, { env, source }: MenuContext): re
 function runOn(on: string, planned: PlannedCommand, context: MenuContext): Edit {
   return (document) => {
     setFields(document, entryWithLocation(planned, context), { on });
-
-    // The user has just read the text beside the command, so a difference between the two needs no second question.
-    const { questions } = context.resolve(document).plan;
-    const difference = questions.find(({ line, rule }) => rule === "other-machine" && line === planned.line);
-    if (difference?.after !== undefined) setFields(document, difference.after, { despite: difference.subject });
   };
 }
