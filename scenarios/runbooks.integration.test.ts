@@ -94,7 +94,7 @@ test.each([...declared])("declares every runbook in %s", (folder, own) => {
 
 test.for(drillsWithPlans)("has no open question for %s", ([, drill, file], { skip }) => {
   const source = cachedSource(file) ?? skip(NOT_DOWNLOADED);
-  const { questions, unreviewed } = drillPlan(drill, source, runEnvOf(drill, "docker"));
+  const { questions, unreviewed } = drillPlan(drill, source, runEnvOf(drill));
   expect([...questions, ...unreviewed]).toEqual([]);
 });
 
@@ -105,7 +105,7 @@ test.each(expectedFailures)("documents the expected failure of %s under %s", (_d
 
 test.for(stops)("finds the step at which %s is expected to stop: %s", ([, id, file, drill], { skip }) => {
   const source = cachedSource(file) ?? skip(NOT_DOWNLOADED);
-  const env = runEnvOf(drill, "docker");
+  const env = runEnvOf(drill);
   const variant = drill.variant ?? {};
 
   const steps = stepsOf(bindRunbook(drill, source, drillPlan(drill, source, env), env).runbook, "recovery");
@@ -118,14 +118,14 @@ test.for(stops)("finds the step at which %s is expected to stop: %s", ([, id, fi
 
 test.for(backups)("takes the backup of %s in a preparation step", ([, drill, file], { skip }) => {
   const source = cachedSource(file) ?? skip(NOT_DOWNLOADED);
-  const env = runEnvOf(drill, "docker");
+  const env = runEnvOf(drill);
   const bound = bindRunbook(drill, source, drillPlan(drill, source, env), env);
   expect(stepsOf(bound.runbook, "preparation")).toContainEqual(expect.objectContaining({ backup: true }));
 });
 
 test.for(backups)("asks for a backup if the runbook of %s takes none", ([, drill]) => {
   const source = readSource(fileURLToPath(new URL("etcd/quorum-loss/runbook.md", import.meta.url)), basename);
-  const { questions } = drillPlan(drill, source, runEnvOf(drill, "docker"));
+  const { questions } = drillPlan(drill, source, runEnvOf(drill));
   expect(questions.map(({ topic }) => topic)).toContain("backup");
 });
 

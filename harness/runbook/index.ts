@@ -50,7 +50,6 @@ export {
   type ProductionNeeds,
 } from "./dependencies/production-needs.ts";
 export { writtenSnippetsOfCode, writtenSnippetsOfMarkdown } from "./dependencies/written-snippets.ts";
-export { presenceOf } from "./check/missing-dependencies.ts";
 export { checkCode } from "./code/check-code.ts";
 export type { BoundCode } from "./code/runner.ts";
 export { expand, newTempFolder } from "./code/terminal.ts";

@@ -1,4 +1,4 @@
-/** Asks how the team calls its script or playbook: where, with which arguments, and with which variables and replies. */
+/** Asks how the team calls its script or playbook: where, and with which arguments and replies. */
 import { parse } from "unbash";
 import { withSeverity, type Diagnostic } from "../../core/index.ts";
 import { noFault } from "../../drill/fault/index.ts";
@@ -12,8 +12,6 @@ import type { Prompts } from "./prompts.ts";
 
 /** The roles of a member that the fault does not hit. */
 const SPARED_ROLES = ["survivor", "healthy"];
-
-const LATER = "(decide later)";
 
 type RunbookPart = keyof RunEnv["roles"];
 
@@ -75,10 +73,7 @@ async function askAboutCall(proposed: Code, prompts: Prompts, context: Context):
   let code = await askWhere(proposed, prompts, context);
   if (code.form === "script") code = await askForArguments(code, prompts, context);
 
-  const questions = questionsAbout(code, context);
-  for (const question of questions) code = await askForOption(question, code, prompts, context);
-
-  const prompt = questions.find(({ rule }) => rule === "unanswered-prompt");
+  const prompt = questionsAbout(code, context).find(({ rule }) => rule === "unanswered-prompt");
   return prompt === undefined ? code : askForReplies(prompt, code, prompts);
 }
 
@@ -117,7 +112,7 @@ async function askForArguments(code: Code, prompts: Prompts, context: Context): 
     if (args === undefined) return "Expected only arguments, with balanced quotes.";
 
     const questions = questionsAbout({ ...code, args }, context);
-    return questions.find(({ rule }) => rule === "no-argument" || rule === "unknown-machine-in-variable")?.message;
+    return questions.find(({ rule }) => rule === "unknown-machine-in-variable")?.message;
   };
 
   const question = `Which arguments do you pass to ${code.file}? Type them as in a shell, or nothing if it takes none.`;
@@ -133,29 +128,6 @@ function splitArguments(text: string): readonly string[] | undefined {
 
   const { args, redirects } = statement.command;
   return redirects.length > 0 ? undefined : args.map((word) => (word.type === "Word" ? word.value : word.text));
-}
-
-async function askForOption(question: Diagnostic, code: Code, prompts: Prompts, { env, part }: Context): Promise<Code> {
-  const { file, line, message, rule, subject = "" } = question;
-  const problem = `${file}:${line}: ${message}`;
-
-  if (rule === "unset-variable") {
-    const value = await prompts.askUntilValid(
-      `${problem} What is its value? Leave it empty to decide later.`,
-      "",
-      () => undefined,
-    );
-    const option = code.form === "playbook" ? "vars" : "env";
-    return value === "" ? code : { ...code, [option]: { ...code[option], [subject]: value } };
-  }
-
-  // A site has the real hosts, so a mapping would hide that a name is out of date.
-  const isUnknownHost = rule === "unknown-host" || rule === "unknown-address";
-  if (!isUnknownHost || env.inventory?.origin === "site") return code;
-
-  const machines = machineNames(env, part).filter((name) => !name.startsWith("each "));
-  const machine = await prompts.choose(`${problem} Which machine is it?`, choicesOf([...machines, LATER]));
-  return machine === LATER ? code : { ...code, hosts: { ...code.hosts, [subject]: machine } };
 }
 
 async function askForReplies({ file, line, message }: Diagnostic, code: Code, prompts: Prompts): Promise<Code> {

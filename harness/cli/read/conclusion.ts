@@ -16,13 +16,7 @@ export function uncheckedList({ callsEtcd, checkedWith, drill }: Findings): read
   const items: string[] = [];
 
   if (drill === null) {
-    items.push(
-      "Whether the runbook's hostnames, paths and programs exist on the test machines. A drill defines those machines, and no drill uses this runbook. Choose one with --drill.",
-    );
-  } else if (drill.platform.files === undefined) {
-    items.push(
-      "Whether the runbook's hostnames, files and services exist. On this platform, that can't be verified until the machines have booted.",
-    );
+    items.push("Whether the runbook fits a drill's machines, because no drill uses it. Choose one with --drill.");
   }
 
   if (callsEtcd && checkedWith === null) {

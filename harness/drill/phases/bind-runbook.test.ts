@@ -16,7 +16,7 @@ test.for<readonly [string, boolean, RunbookSource["plan"]["promises"], boolean]>
   const before = [{ block: "save", on: "n1", backup: true }];
   const steps = [{ block: "start", on: "n1" }];
   const source = sourceOf(TEXT, { before, steps, promises });
-  const env = runEnvOf(drill, "docker");
+  const env = runEnvOf(drill);
   const bound = bindRunbook(drill, source, drillPlan(drill, source, env), env).drill;
   expect([bound.recoveryPoint.kind, bound.membership.revisionMayGoBack]).toEqual(["backup", expected]);
 });
@@ -32,7 +32,7 @@ test("asks which entry takes the backup if the drill needs one and none is marke
   const drill = { id: "own", ...definition };
   const source = sourceOf(TEXT, { before: [{ block: "save", on: "n1" }], steps: [{ block: "start", on: "n1" }] });
 
-  const { questions } = drillPlan(drill, source, runEnvOf(drill, "docker"));
+  const { questions } = drillPlan(drill, source, runEnvOf(drill));
 
   expect(questions).toContainEqual(expect.objectContaining({ path: ["before"], rule: "unmarked-backup" }));
 });
@@ -53,7 +53,7 @@ function bindWithConditionalBackup(method: string, recovery = "systemctl start e
     steps: [{ block: recovery, on: "n1" }],
   });
 
-  const env = runEnvOf(drill, "docker");
+  const env = runEnvOf(drill);
   const plan = drillPlan(drill, source, env);
   const { recoveryPoint } = bindRunbook(drill, source, plan, env).drill;
   return { hasBackup: recoveryPoint.kind === "backup", rules: plan.questions.map(({ rule }) => rule) };

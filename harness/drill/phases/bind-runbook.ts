@@ -1,6 +1,5 @@
 /** Validates a user's runbook against a drill's machines, and applies the objectives from its plan. */
 import {
-  hasFeature,
   hasLoadBalancer,
   nodeNamesOf,
   inventoryOf,
@@ -24,15 +23,13 @@ import {
   type RunEnv,
   type RunbookSource,
 } from "../../runbook/index.ts";
-import type { SubstrateKind } from "../../sandbox/machine/index.ts";
 import { EMPTY_STATUS, variablePrefix, type RoleBinder } from "../../sandbox/store/index.ts";
 import { withoutIdleSpares } from "./bind-roles.ts";
 import type { Drill } from "./drill.ts";
 
-/** Lists the machines, role names (e.g. `survivor`) and programs that a runbook can use. */
+/** Lists the machines and role names (e.g. `survivor`) that a runbook can use. */
 export function runEnvOf(
   { allowOutside, backup, choices, fault, preparation, variant, roles, platform, trackedFiles }: Drill,
-  substrate?: SubstrateKind,
 ): RunEnv {
   const { addresses, files, members } = platform;
   const nodes = nodeNamesOf(platform);
@@ -55,14 +52,13 @@ export function runEnvOf(
     allowOutside,
     member: platform.member,
     siteVariables: Object.keys(platform.site?.variables ?? {}),
-    dataDir: hasFeature(platform, "machines") ? platform.member.dataDir : undefined,
-    files: hasFeature(platform, "pods") ? undefined : files,
+    files,
     faultTargets: fault.nodes,
     isAllDataDestroyed: fault.destroysAllData === true,
     trackedPaths: trackedFiles?.paths,
     repositoryPath: trackedFiles?.destination,
     hasBackup: backup !== undefined,
-    inventory: inventoryOf(platform, substrate),
+    inventory: inventoryOf(platform),
     choices,
     variant,
     roles: { preparation: rolesKnownInAdvance.map(({ role }) => role), recovery: recoveryRoleNames },

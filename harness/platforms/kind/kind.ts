@@ -19,7 +19,7 @@ import { controlPlaneOf } from "./control-plane.ts";
 import { chartsSchema, MANIFEST_SCHEMA } from "./deployment-schemas.ts";
 import { itemsOf, LASTING_KINDS, LISTING_FORMAT } from "./inventory.ts";
 import { nodesOf, withDefaultHosts } from "./nodes.ts";
-import { issueAccess, KUBEADM_PKI, KUBEADM_PKI_FILES } from "./pki.ts";
+import { issueAccess, KUBEADM_PKI } from "./pki.ts";
 
 /** The options of `kind()`. */
 export interface KindOptions {
@@ -60,21 +60,6 @@ export interface KindOptions {
 }
 
 const DIR = "/etc/kubernetes";
-
-/** What kubeadm and kind's image put on a control plane. */
-const NODE_FILES = [
-  ...KUBEADM_PKI_FILES,
-  ...["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"].map(
-    (name) => `${DIR}/manifests/${name}.yaml`,
-  ),
-  "/etc/systemd/system/kubelet.service",
-  "/etc/systemd/system/containerd.service",
-  "/etc/containerd/config.toml",
-  "/etc/default/kubelet",
-  "/var/lib/kubelet",
-  "/kind/kubeadm.conf",
-  "/opt/cni",
-];
 
 /** Every API server and member handles each write, and three idle control planes leave little of two cores. */
 const SEVERAL_CONTROL_PLANES: Platform["settings"] = {
@@ -136,7 +121,6 @@ export function kind(options: KindOptions = {}): Platform {
     },
     programs: { kubectl: "built-in", crictl: "built-in", ...etcdToolsOf(etcdctl) },
     etcdFlags: Object.entries(flagsToCheck).map(([name, value]) => `--${name}=${value}`),
-    files: [...NODE_FILES, ...Object.keys(controlPlane.files)],
     settings: {
       // Poll the members' status less often, because each poll also hashes all of Kubernetes' own data.
       clusterProbePeriodMs: 500,

@@ -18,17 +18,6 @@ export const KUBEADM_PKI: Platform["member"]["pki"] = {
   ],
 };
 
-/** The files of the certificates and their keys, and the kubeconfigs. */
-export const KUBEADM_PKI_FILES: readonly string[] = [
-  ...[...AUTHORITIES, ...API_CERTIFICATES, ...ETCD_CERTIFICATES].flatMap((name) => [
-    `${DIR}/pki/${name}.crt`,
-    `${DIR}/pki/${name}.key`,
-  ]),
-  ...KUBECONFIGS.map((name) => `${DIR}/${name}.conf`),
-  `${DIR}/pki/sa.key`,
-  `${DIR}/pki/sa.pub`,
-];
-
 /** These certificates lie on no machine, so neither a fault nor a runbook changes them. */
 export async function issueAccess(node: Machine): Promise<Access> {
   const etcdAuthority = await readAuthority(node, "etcd/ca");

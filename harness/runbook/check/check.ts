@@ -1,9 +1,5 @@
 /** The command checker. It checks the calls in Markdown, scripts and playbooks without running them. */
 import type { ProgramCall } from "../commands/list-calls.ts";
-import { checkAppends, checkSettings } from "./files.ts";
-import { checkAddresses, checkLogins, checkMembers } from "./hosts.ts";
-import { checkImages } from "./images.ts";
-import { checkDependencies } from "./missing-dependencies.ts";
 import { checkUsage } from "./programs.ts";
 import type { CommandDiagnostic } from "./rule-names.ts";
 import type { RuleContext, Hits, Surroundings } from "./rule.ts";
@@ -29,12 +25,6 @@ export function checkSnippet(
 }
 
 function* checkAgainstDrill(call: ProgramCall, context: RuleContext): Hits {
-  yield* checkDependencies(call, context);
-
-  // Another platform may have any names and settings.
-  if (context.env.files !== undefined) {
-    for (const check of [checkMembers, checkLogins, checkAppends, checkSettings]) yield* check(call, context);
-  }
-
-  for (const check of [checkAddresses, checkUsage, checkImages, checkSnapshots]) yield* check(call, context);
+  yield* checkUsage(call, context);
+  yield* checkSnapshots(call, context);
 }

@@ -8,8 +8,6 @@ import type { CommandDiagnostic } from "./rule-names.ts";
 export interface Surroundings {
   /** Null without a drill. */
   readonly env: RunEnv | null;
-  /** The whole runbook. */
-  readonly text: string;
   /** Further names and addresses, each with its machine. */
   readonly hosts: Readonly<Record<string, string>>;
   /** Whether the recovery may find a snapshot that it has not saved itself. */

@@ -21,8 +21,6 @@ import { hiddenSnippetsOf, snippetsOf } from "./snippets.ts";
 /** How drill.ts answers a rule. Code has no plan that could answer the others, so they are left to the run. */
 const FIXES: Readonly<Partial<Record<CommandRule, string>>> = {
   "unanswered-prompt": 'Add your reply to the "answers" option.',
-  "unknown-address": 'Assign the address to a host in site.yaml, or map it to a machine with the "hosts" option.',
-  "program-elsewhere": "Run the command on a machine that has the program.",
   "missing-command": "Use one of these commands instead.",
   "snapshot-of-nothing": 'Add a "backup" to drill.ts, or choose a fault that leaves one member intact.',
   "unsaved-snapshot": 'Add a "backup" to drill.ts.',
@@ -39,7 +37,7 @@ export function checkCode(code: Code, part: RunbookPart, env: RunEnv): readonly 
   const diagnostics = [
     ...checkOptions(code, part, env),
     ...checkCommands(code, script, part, env),
-    ...(code.form === "script" ? checkScript(code, script, env) : checkPlaybook(code, env)),
+    ...(code.form === "script" ? checkScript(code, script) : checkPlaybook(code, env)),
   ];
 
   // One answer holds for every line that has the subject.
@@ -90,18 +88,18 @@ function* checkOptions(code: Code, part: RunbookPart, env: RunEnv): Iterable<Dia
 }
 
 function* checkCommands(code: Code, script: Script | undefined, part: RunbookPart, env: RunEnv): Iterable<Diagnostic> {
-  const { answers = {}, hosts = {}, text } = code;
+  const { answers = {}, hosts = {} } = code;
   const hasSnapshot = env.hasBackup === true || isGivenSnapshot(code, env);
-  const surroundings = { env, text, hosts, hasSnapshot, hasAnswers: Object.keys(answers).length > 0 };
+  const surroundings = { env, hosts, hasSnapshot, hasAnswers: Object.keys(answers).length > 0 };
 
   const earlier = part === "recovery" ? [...(env.backupSnippets ?? [])] : [];
   earlier.push(...hiddenSnippetsOf(code, part));
 
   for (const snippet of snippetsOf(code, part)) {
     for (const found of checkSnippet(snippet, earlier, surroundings)) {
-      const fix = found.isMissingDependency ? found.fix : FIXES[found.rule];
+      const fix = FIXES[found.rule];
       const isLeftToRun =
-        found.severity === "warning" || (!found.isMissingDependency && mayRunAnyway(found, code, script, surroundings));
+        found.severity === "warning" || mayRunAnyway(found, code, script, surroundings);
       yield isLeftToRun || fix === undefined ? { ...found, severity: "warning", fix: undefined } : { ...found, fix };
     }
     earlier.push(snippet);
@@ -123,9 +121,6 @@ function mayRunAnyway(
   switch (rule) {
     case "missing-command":
       return mayBeFunction;
-    case "program-elsewhere":
-      // An inventory's variables can send a task to another machine.
-      return mayBeFunction || code.form === "playbook";
     case "snapshot-of-nothing":
       // With a backup, this may be a branch that does not run, or a copy whose failure the code tolerates.
       return hasSnapshot || isIncluded;

@@ -1,15 +1,13 @@
-/** Checks a playbook's groups, prompts, variables and imports, by its text alone. */
+/** Checks a playbook's groups, prompts, inventory and imports, by its text alone. */
 import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
-import { didYouMean, listOf, tryOr, unique, type Diagnostic } from "../../core/index.ts";
+import { didYouMean, listOf, unique, type Diagnostic } from "../../core/index.ts";
 import { severityOf } from "../check/rule.ts";
 import { isLiteralPath } from "../commands/snapshots.ts";
 import type { RunEnv } from "../plan/values.ts";
-import { parseAnsibleYaml } from "./ansible-yaml.ts";
 import type { Code } from "./code.ts";
 import { globUserFiles, partsOf } from "./folder.ts";
 import { findInventoryFiles, groupsDefinedTwice, inventoryFileOf } from "./inventory.ts";
-import { groupsIn, groupVariablesIn, variablesIn, type VariableUse } from "./jinja.ts";
 import { fieldsOf } from "./outline.ts";
 import {
   allItemsOf,
@@ -19,14 +17,6 @@ import {
   MAX_CHECKED_ITEMS,
   type LocatedItem,
 } from "./playbook-tasks.ts";
-
-/** https://docs.ansible.com/ansible/latest/reference_appendices/special_variables.html, and the facts of modules. */
-const SPECIAL_VARIABLES = new Set(
-  "item omit vars environment groups group_names hostvars play_hosts playbook_dir services packages".split(" "),
-);
-const SPECIAL_PREFIXES = ["ansible_", "inventory_", "role_", "template_", "getent_", "discovered_"];
-/** Ansible reads these only when it needs them, or not as a template. */
-const LAZY_FIELDS = new Set(["name", "vars", "vars_prompt", "environment", "when"]);
 
 interface Playbook {
   readonly code: Code;
@@ -53,12 +43,8 @@ export function* checkPlaybook(code: Code, env: RunEnv): Iterable<Diagnostic> {
   }
 }
 
-function* checkTasks(playbook: Playbook): Iterable<Diagnostic> {
-  const { code } = playbook;
-  if (inventoryFileOf(code) === undefined) yield* checkGroupsInTemplates(playbook);
-  yield* checkVariables(playbook);
-
-  for (const item of playbook.items) {
+function* checkTasks({ code, items }: Playbook): Iterable<Diagnostic> {
+  for (const item of items) {
     const warning = { ...locationOf(item, code), severity: "warning" } as const;
     const missingImport = missingImportOf(item, code);
 
@@ -74,44 +60,6 @@ function* checkTasks(playbook: Playbook): Iterable<Diagnostic> {
       };
     }
   }
-}
-
-/** Ansible's words for `hostvars[host].NAME`, `hostvars[NAME]` and `groups.NAME`. From 2.19 on, they lack " object". */
-const MISSING_HOST_VARIABLE = /HostVarsVars(?: object)?' has no attribute '(\w+)'/;
-const MISSING_HOST = /hostvars\['([\w.-]+)'\]"? is undefined/;
-const MISSING_KEY = /'dict(?: object)?' has no attribute '([\w-]+)'/;
-const FACT = /^ansible_(?!ssh_|port$)/;
-
-/** Names what a failed task has missed in the inventory, with the fix. */
-export function findMissingInventoryEntry(code: Code, output: string): string | undefined {
-  const files = partsOf(code);
-  const items = allItemsOf(code, files);
-  const fixBy = (option: string): string => `Set "inventory" to the file that defines it, or add it to "${option}"`;
-
-  const variable = MISSING_HOST_VARIABLE.exec(output)?.[1];
-  if (variable !== undefined) {
-    // A host lacks a fact or a task's result if the playbook has not run there. No inventory helps then.
-    const isSetByTask = items.flatMap(variablesSetBy).some((variables) => variable in fieldsOf(variables));
-    return isSetByTask || FACT.test(variable) ? undefined : `the host variable "${variable}". ${fixBy("vars")}`;
-  }
-
-  const host = MISSING_HOST.exec(output)?.[1];
-  if (host !== undefined) return `the host "${host}". ${fixBy("hosts")}`;
-
-  // Ansible has the same words for any other dictionary.
-  const key = MISSING_KEY.exec(output)?.[1];
-  const isGroup =
-    key !== undefined && !(key in (code.groups ?? {})) && groupsReadBy({ code, files, items }).includes(key);
-  return isGroup ? `the group "${key}". ${fixBy("groups")}` : undefined;
-}
-
-function groupsReadBy(playbook: Playbook): readonly string[] {
-  const { code, files, items } = playbook;
-  const templates = [code.text, ...files.values(), ...items.flatMap(conditionsOf)];
-  const values = definitionsOf(playbook);
-
-  const byVariables = templates.flatMap(groupVariablesIn).flatMap((name) => textsIn(values.get(name)));
-  return [...templates.flatMap(groupsIn), ...byVariables];
 }
 
 /** Finds the imports of files that do not exist. This needs no drill. */
@@ -179,22 +127,6 @@ function* checkPrompts({ code, items }: Playbook): Iterable<Diagnostic> {
   }
 }
 
-/** Each is a warning, since a task may make the group, or never read it. */
-function* checkGroupsInTemplates({ code, files, items }: Playbook): Iterable<Diagnostic> {
-  const ofPlays = groupsNamedBy(items).map(({ name }) => name);
-  const known = new Set(["all", "ungrouped", ...ofPlays, ...Object.keys(code.groups ?? {})]);
-
-  for (const item of items) {
-    const used = templatesOf(item, files).flatMap(groupsIn);
-
-    for (const subject of used.filter((name) => !known.has(name))) {
-      const message = `The drill's inventory has no group "${subject}".`;
-      const fix = "Add it in playbook(FILE, { groups }).";
-      yield { ...locationOf(item, code), rule: "unknown-group", severity: "warning", subject, message, fix };
-    }
-  }
-}
-
 function* checkNamedInventory(code: Code, { allowOutside }: RunEnv): Iterable<Diagnostic> {
   const { file, inventory, root } = code;
   if (inventory === undefined) return;
@@ -242,98 +174,4 @@ function* checkUnusedInventory({ code, files, items }: Playbook): Iterable<Diagn
 
 function promptsOf({ fields }: LocatedItem): readonly Readonly<Record<string, unknown>>[] {
   return [fields["vars_prompt"] ?? []].flat().map(fieldsOf);
-}
-
-function* checkVariables(playbook: Playbook): Iterable<Diagnostic> {
-  const { code, files, items } = playbook;
-  const values = definitionsOf(playbook);
-
-  // Arguments may give variables, or select tasks.
-  const mayHaveOthers =
-    (code.args ?? []).length > 0 ||
-    files.values().some((text) => text.startsWith("$ANSIBLE_VAULT")) ||
-    items.some((item) => item.isUnread || loadsUnseenVariables(item, files));
-
-  for (const item of items) {
-    const template = [...conditionsOf(item), ...templatesOf(item, files)].join("\n");
-
-    for (const { isCertain, name } of undefinedIn(template, values, new Set())) {
-      const message = `Nothing sets the variable "${name}".`;
-      const fix = 'Add it to "vars", or set "inventory" to the file that defines it.';
-      const severity = severityOf(isCertain && item.isCertain && !mayHaveOthers);
-      yield { ...locationOf(item, code), rule: "unset-variable", severity, subject: name, message, fix };
-    }
-  }
-}
-
-function conditionsOf({ fields }: LocatedItem): readonly string[] {
-  return textsIn(fields["when"]).map((condition) => `{{ ${condition} }}`);
-}
-
-function loadsUnseenVariables({ fields, module }: LocatedItem, files: Playbook["files"]): boolean {
-  const isUnseen = (path: string): boolean => fileNamed(path, files) === undefined;
-  return module === "include_vars" || textsIn(fields["vars_files"]).some(isUnseen);
-}
-
-function fileNamed(path: string, files: Playbook["files"]): string | undefined {
-  return files.entries().find(([name]) => posix.basename(name) === posix.basename(path))?.[1];
-}
-
-function templatesOf({ args, fields, kind, module }: LocatedItem, files: Playbook["files"]): readonly string[] {
-  // The fields of a role's entry are variables.
-  if (kind === "role") return [];
-
-  const texts = Object.entries(fields).flatMap(([key, value]) => (LAZY_FIELDS.has(key) ? [] : textsIn(value)));
-  return module === "template" ? [...texts, fileNamed(args["src"] ?? "", files) ?? ""] : texts;
-}
-
-function textsIn(value: unknown): readonly string[] {
-  if (typeof value === "string") return [value];
-  return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
-}
-
-/** All values that each variable gets anywhere. An extra variable replaces the others. */
-function definitionsOf({ code, files, items }: Playbook): ReadonlyMap<string, readonly unknown[]> {
-  const ofFiles = [...files.values()].map((text) => tryOr((): unknown => parseAnsibleYaml(text).document.toJS(), {}));
-  const inventoryText = files.get(inventoryFileOf(code) ?? "") ?? "";
-  const ofInventory = inventoryText.match(/\w+(?=["']? *[=:])/g)?.map((name) => ({ [name]: "" })) ?? [];
-  const sources = [...ofFiles, ...ofInventory, ...items.flatMap(variablesSetBy)].map(fieldsOf);
-
-  const values = new Map<string, readonly unknown[]>();
-  for (const [name, value] of sources.flatMap((source) => Object.entries(source))) {
-    values.set(name, [...(values.get(name) ?? []), value]);
-  }
-  for (const [name, value] of Object.entries(code.vars ?? {})) values.set(name, [value]);
-  return values;
-}
-
-function variablesSetBy(item: LocatedItem): readonly unknown[] {
-  const { args, fields, kind, module } = item;
-  const { index_var: indexName, loop_var: loopName } = fieldsOf(fields["loop_control"]);
-  const factNames = module === "set_fact" || module === "add_host" ? Object.keys(args) : [];
-  const names = textsIn([fields["register"], indexName, loopName, factNames, promptsOf(item).map(({ name }) => name)]);
-
-  const parameters = kind === "role" ? fields : {};
-  return [fields["vars"], parameters, names.map((name) => ({ [name]: "" }))].flat();
-}
-
-/** The variables without a value that a template reads, also through the values of others. */
-function undefinedIn(
-  template: string,
-  values: ReadonlyMap<string, readonly unknown[]>,
-  visited: Set<string>,
-): readonly VariableUse[] {
-  return variablesIn(template).flatMap((use) => {
-    const { name } = use;
-    const isSpecial = SPECIAL_VARIABLES.has(name) || SPECIAL_PREFIXES.some((prefix) => name.startsWith(prefix));
-    if (isSpecial || visited.has(name)) return [];
-
-    visited.add(name);
-    const candidates = values.get(name);
-    if (candidates === undefined) return use;
-
-    const inner = undefinedIn(textsIn(candidates).join("\n"), values, visited);
-    const isCertain = use.isCertain && candidates.length === 1;
-    return inner.map((innerUse) => ({ name: innerUse.name, isCertain: isCertain && innerUse.isCertain }));
-  });
 }

@@ -12,8 +12,6 @@ export interface Reached {
   readonly offset: number;
   /** Whether it runs whenever the script gets to its end. */
   readonly isCertain: boolean;
-  /** Whether it is part of a test, such as `[ -z "$1" ]`. */
-  readonly isTest: boolean;
 }
 
 const BUILTINS = new Set(
@@ -38,15 +36,6 @@ export function unreachedIn(script: string, reached: readonly Reached[]): readon
   return uncalled.flatMap(([, body]) => execute(body, new Map(), false));
 }
 
-/** Whether a branch is certain to end the script with a code other than 0, also in a function such as `die`. */
-export function exitsWithError(branch: SyntaxNode, functions: ReadonlyMap<string, SyntaxNode>): boolean {
-  const firstExit = execute(branch, functions, true).find(({ node }) => programOf(node) === "exit");
-  if (firstExit?.node.type !== "Command") return false;
-
-  const [, exitCode] = wordsOf(firstExit.node);
-  return firstExit.isCertain && Number(exitCode) > 0;
-}
-
 function execute(
   root: SyntaxNode,
   functions: ReadonlyMap<string, SyntaxNode>,
@@ -66,7 +55,7 @@ function execute(
     forEachChild(node, (child) => {
       const offset = keepsOffset ? part.offset : child.pos;
       const isCertain = part.isCertain && alwaysRuns(child, node);
-      visit({ node: child, parents, offset, isCertain, isTest: part.isTest || isTest(child, node) }, keepsOffset);
+      visit({ node: child, parents, offset, isCertain }, keepsOffset);
     });
 
     const name = programOf(node);
@@ -78,7 +67,7 @@ function execute(
     visit({ ...part, node: body, parents, offset: body.pos }, false);
   };
 
-  visit({ node: root, parents: [], offset: root.pos, isCertain: isRootCertain, isTest: false }, false);
+  visit({ node: root, parents: [], offset: root.pos, isCertain: isRootCertain }, false);
   return reached;
 }
 

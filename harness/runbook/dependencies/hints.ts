@@ -1,9 +1,9 @@
 /** The one place that reads a step's output for missing dependencies. It gives hints, which never change an outcome. */
 import type { Inventory } from "../../sandbox/cluster/index.ts";
 import { hasSucceeded, type StepEntry } from "../../ledger/index.ts";
-import { findMissingInventoryEntry } from "../code/check-playbook.ts";
 import type { Code } from "../code/code.ts";
 import { unitDependency, type Dependency } from "./dependency.ts";
+import { findMissingInventoryEntry } from "./inventory-hint.ts";
 import { failedPackageManagerIn, fixForPackages } from "./packages.ts";
 
 /** A shell exits with this if it cannot find a program. */

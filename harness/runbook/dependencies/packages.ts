@@ -1,8 +1,6 @@
 /** What a site's `packages` can provide, and the errors of package managers, which have no repository in a drill. */
 import type { Inventory } from "../../sandbox/cluster/index.ts";
 import { listOf } from "../../core/index.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
-import type { Dependency, LocatedDependency } from "./dependency.ts";
 
 export interface PackageManager {
   readonly name: string;
@@ -70,13 +68,4 @@ export function adviceToListPackage({ packagesOn }: Pick<Inventory, "packagesOn"
 /** Whether a package can have a program of this name or path. A machine gets only a package's files below /usr. */
 export function canBePackaged(program: string): boolean {
   return !program.includes("/") || /^\/(?:usr(?!\/local\/)|s?bin|lib)\//.test(program);
-}
-
-/** Whether one of the site's packages may provide this program or unit. Only the booted machines can tell. */
-export function mayComeFromPackage(
-  { kind, machine = WORKSTATION_ROLE, name }: Dependency & Pick<LocatedDependency, "machine">,
-  { packages, packagesOn }: Pick<Inventory, "packages" | "packagesOn">,
-): boolean {
-  const hasPackages = packages.length > 0 && (packagesOn === "all" || machine === WORKSTATION_ROLE);
-  return hasPackages && (kind === "unit" || (kind === "program" && canBePackaged(name)));
 }

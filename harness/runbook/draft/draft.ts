@@ -110,9 +110,7 @@ export function draftPlan(
       continue;
     }
 
-    // A name needs its value in a branch, too.
-    const names = plan.warnings.filter(({ isMissingDependency, topic }) => isMissingDependency && topic !== "command");
-    for (const question of inAnswerOrder([...questions, ...names])) {
+    for (const question of inAnswerOrder(questions)) {
       if (!answerWithBackup(question, plan, draft)) answer(question, plan, draft);
     }
 
@@ -239,7 +237,6 @@ function addMachine(words: string, draft: Draft): void {
 function answer(question: Question, plan: Plan, draft: Draft): void {
   const { document } = draft;
   const { rule, subject = "", topic } = question;
-  if (question.isMissingDependency && isSiteMeantToAnswer(draft.env)) return;
 
   if (rule === "unknown-api-host") {
     setNew(document, ["machines", subject], UNANSWERED);
@@ -249,11 +246,6 @@ function answer(question: Question, plan: Plan, draft: Draft): void {
     setNew(document, ["promises", "rpo"], "1h");
   } else if (rule === "no-certificates") {
     if (!hasSite(draft.env)) insert(document, ["variables"], etcdctlVariablesFor(draft.source));
-  } else if (rule === "unknown-user") {
-    replaceUserWithRoot(subject, draft);
-  } else if (rule === "other-data-dir") {
-    const dataDir = hasSite(draft.env) ? undefined : draft.env?.dataDir;
-    setNew(document, ["values", subject], dataDir ?? UNANSWERED);
   } else if (topic === "value" || topic === "variable") {
     setNew(document, ["values", subject], suggestValue(subject, blockOf(question, draft), draft) ?? UNANSWERED);
   } else if (topic === "block") {
@@ -268,21 +260,9 @@ function hasSite(env: RunEnv | null): boolean {
   return env?.inventory?.origin === "site";
 }
 
-/** An answer in the plan would hide that the site is incomplete. Only the names and paths of `etcd()` are our invention. */
-function isSiteMeantToAnswer(env: RunEnv | null): boolean {
-  const origin = env?.inventory?.origin;
-  return origin === "site" || (origin === "defaults" && env?.files === undefined);
-}
-
 function blockOf({ line, path }: Question, { blocks }: Draft): Block | undefined {
   if (path !== undefined) return undefined;
   return blocks.findLast((block) => block.kind === "code" && block.line <= line);
-}
-
-function replaceUserWithRoot(user: string, { document, source }: Draft): void {
-  const home = `/home/${user}`;
-  if (source.text.includes(home)) setNew(document, ["values", home], "/root");
-  setNew(document, ["values", user], "root");
 }
 
 function suggestValue(name: string, block: Block | undefined, { env, blocks }: Draft): string | undefined {

@@ -1,6 +1,5 @@
 /** Finds the names under which a runbook calls the Kubernetes API, since they may mean the load balancer. */
 import { argumentsOf, flagValuesOf } from "../commands/calls.ts";
-import { hasStubbedUrl } from "../check/missing-dependencies.ts";
 import { looksLikeHost } from "../markdown/hosts.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
 import type { PlannedCommand } from "./planned-command.ts";
@@ -22,7 +21,7 @@ export function* checkApiHosts(
   const known = new Set([...nodes, ...(inventory?.hosts.keys() ?? []), ...Object.keys({ ...machines, ...values })]);
 
   for (const subject of apiHostsIn(planned.command)) {
-    const isStubbed = inventory !== undefined && hasStubbedUrl(subject, inventory);
+    const isStubbed = inventory?.stubs.some((stub) => URL.parse(stub)?.hostname === subject) === true;
     if (known.has(subject) || isStubbed) continue;
 
     // A site's `setup` may add the name to the machines.

@@ -2,7 +2,6 @@
 import { LOAD_BALANCER_VARIABLE } from "../../sandbox/cluster/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
-import { isPlainLoopback } from "../check/hosts.ts";
 import { asksForHelp, flagValuesOf, hasSubcommand } from "../commands/calls.ts";
 import { programOf, type ProgramCall } from "../commands/list-calls.ts";
 import { usesSnapshot } from "../commands/snapshots.ts";
@@ -141,6 +140,12 @@ function callsPlainLoopback({ words }: ProgramCall, env: RunEnv): boolean {
   const given = flagValuesOf("--endpoints", words);
   const endpoints = given.length > 0 ? given : [DEFAULT_ENDPOINT];
   return endpoints.every((endpoint) => isPlainLoopback(endpoint, env));
+}
+
+/** Whether a member serves an endpoint such as `127.0.0.1:2379` to its own machine without TLS. */
+function isPlainLoopback(endpoint: string, { inventory }: RunEnv): boolean {
+  const port = /^(?:http:\/\/)?(?:127\.0\.0\.1|localhost):(\d+)$/.exec(endpoint)?.[1];
+  return port !== undefined && inventory?.plainLoopbackPorts.includes(port) === true;
 }
 
 /** A program at another path may be a wrapper, and another machine's shell may have its own variables. */

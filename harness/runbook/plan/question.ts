@@ -1,6 +1,6 @@
 /** The questions that the user must answer before a plan can run. Branch on a question's `rule`, not its message. */
 import { didYouMean, listOf, unknownName, type Diagnostic } from "../../core/index.ts";
-import type { CommandDiagnostic, CommandRule } from "../check/rule-names.ts";
+import type { CommandRule } from "../check/rule-names.ts";
 import { excerpt } from "../markdown/blocks.ts";
 import type { PlanPath, RunbookSource } from "./plan-file.ts";
 
@@ -42,7 +42,7 @@ type Known = { readonly known: readonly string[] };
 type Why = { readonly why: string };
 type Lines = { readonly lines: readonly number[] };
 
-export const GIVE_VALUE = 'Add a replacement under "values" in the plan.';
+const GIVE_VALUE = 'Add a replacement under "values" in the plan.';
 export const REPLACE_COMMAND = 'In the plan, use "run" to replace the command, or "skip" to skip it.';
 export const SAVE_OUTPUT =
   'If an earlier command prints it, add "saveOutput: NAME" to that command\'s entry, and use $NAME as the value.';
@@ -370,7 +370,7 @@ type DetailsOf<Rule extends keyof Wordings> = Parameters<Wordings[Rule]["message
 
 /** A diagnostic about a Markdown runbook, with the way in which its plan answers it. */
 export interface Question
-  extends Diagnostic<keyof Wordings | CommandRule>, Pick<CommandDiagnostic, "isMissingDependency">, QuestionLocation {
+  extends Diagnostic<keyof Wordings | CommandRule>, QuestionLocation {
   readonly topic: Topic;
 }
 

@@ -25,10 +25,8 @@ export interface RunEnv {
   readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
   /** Whether the Kubernetes API is behind a load balancer. Default: false. */
   readonly hasLoadBalancer?: boolean | undefined;
-  /** The members' data folder. Defaults to `/var/lib/etcd`. */
-  readonly dataDir?: string | undefined;
-  /** How the members listen, and where each has its data. Default: with TLS on etcd's usual ports. */
-  readonly member?: Pick<Member, "pathsByNode" | "ports" | "tls"> | undefined;
+  /** Whether the members use TLS. Default: they do. */
+  readonly member?: Pick<Member, "tls"> | undefined;
   /** The names of the variables that the site gives to all shells. */
   readonly siteVariables?: readonly string[] | undefined;
   /** Whether the runbook may call addresses that no machine has. */
@@ -40,7 +38,7 @@ export interface RunEnv {
   /** The choices that the drill leaves to the operator. */
   readonly choices?: Choices | undefined;
   readonly variant?: Variant | undefined;
-  /** The paths of the cluster's files on a plain machine. If omitted, the members' names and settings are not checked. */
+  /** The paths of the cluster's files on a plain machine. If omitted, etcdctl's variables are not checked. */
   readonly files?: readonly string[] | undefined;
   /** The nodes that the fault hits, if the drill names them. */
   readonly faultTargets?: readonly string[] | undefined;
@@ -54,7 +52,7 @@ export interface RunEnv {
   readonly trackedPaths?: readonly string[] | undefined;
   /** Where the workstation has those files. */
   readonly repositoryPath?: string | undefined;
-  /** What the machines have. If omitted, that is not checked. */
+  /** What the platform and its site say about the machines. */
   readonly inventory?: Inventory | undefined;
 }
 

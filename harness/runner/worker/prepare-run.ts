@@ -141,7 +141,7 @@ function loadRunbook(drill: Drill, request: RunRequest, consequence = "nothing w
     code,
     diagnostics,
     env: runEnv,
-  } = withinLimits(formatPath(file), () => loadDrillCode(drill, file, runEnvOf(drill, request.substrate), drillSource));
+  } = withinLimits(formatPath(file), () => loadDrillCode(drill, file, runEnvOf(drill), drillSource));
   const questions = withSeverity(diagnostics, "question");
 
   const isRecoveryCode = code.at(-1)?.part === "recovery";

@@ -31,7 +31,7 @@ export interface Platform {
   /** Installed in /usr/local/bin of every machine, by name. The ledger records each one's digest. */
   readonly programs: Readonly<Record<string, Program>>;
   /**
-   * Tells `drillbook read` which commands are valid for programs that you install in `setup` or simulate, such as
+   * Tells `drillbook read` which commands are valid for programs that you simulate, such as
    * `microk8s stop` or `/opt/bin/backup ...`. A trailing `...` stands for any arguments, `<node>` for one, and `a|b`
    * for either word. `[--force]` and `[-t|--timeout <seconds>]` are optional flags. Default: none.
    */
@@ -57,8 +57,8 @@ export interface Platform {
   /** etcd's flags, to check against `etcd --help` before the start. etcd itself ignores unknown keys in its file. */
   readonly etcdFlags?: readonly string[] | undefined;
   /**
-   * The files that `setup` puts on a member. If set, `drillbook read` flags any other file that a runbook expects.
-   * Except for /usr/local, /usr is read-only unless you list a file in it here.
+   * The files that `setup` puts on a member. Except for /usr/local, /usr is read-only unless you list a file in it
+   * here.
    */
   readonly files?: readonly string[] | undefined;
   /**

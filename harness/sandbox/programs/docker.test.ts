@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { expect, test } from "vitest";
 import { engineOf, fakeEngine, type FakeEngine } from "../../../fixtures/tools/fake-engine.ts";
 import { fakeMachine } from "../../../fixtures/tools/fake-machine.ts";
-import { ensureImageBuilt, findEngine, ensureImage, ensureImagePulled, programsOfImage } from "./docker.ts";
+import { ensureImageBuilt, findEngine, ensureImage, ensureImagePulled } from "./docker.ts";
 import { inspectDocker } from "./inspect.ts";
 
 const DOCKERFILE = "FROM debian:trixie-slim\nRUN true\n";
@@ -150,10 +150,3 @@ test("builds on a contributor's imitation only until the engine has the official
     expect.stringContaining(`BASE=${KIND_BASE} `),
   ]);
 });
-
-test.for(["reboot", "socat", "hostnamectl"])(
-  "does not provide %s, which kind's official node cannot run",
-  (program) => {
-    expect(programsOfImage("kind-node")).not.toContain(program);
-  },
-);

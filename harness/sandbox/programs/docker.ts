@@ -124,14 +124,6 @@ export function builtImageReference(
 }
 
 /**
- * The programs on the PATH of one of Drillbook's images. A test compares the list with a real machine. kind's node has no
- * D-Bus, so its list leaves out those that need it, such as `hostnamectl`.
- */
-export function programsOfImage(name: "node" | "vm" | "kind-node" | "runner"): ReadonlySet<string> {
-  return new Set(readFileSync(join(IMAGES_DIR, name, "programs.txt"), "utf8").match(/\S+/g));
-}
-
-/**
  * Builds one of Drillbook's own images, or pulls any other, if it is missing. Returns its name in the engine.
  * @throws DrillError `environment` if a pull or the build fails.
  */

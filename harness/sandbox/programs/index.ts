@@ -8,7 +8,6 @@ export {
   ensureImage,
   ensureImageBuilt,
   ensureImagePulled,
-  programsOfImage,
   findEngine,
   findImage,
   imageId,

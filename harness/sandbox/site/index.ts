@@ -2,7 +2,7 @@
 export { addToSite, type SiteAdditions } from "./capture/add-to-site.ts";
 export { captureScript } from "./capture/ask-host.ts";
 export { captureSite, type Capture } from "./capture/capture-site.ts";
-export { hostsWith, keyOfLookup, type SurveyedHost } from "./capture/lookup.ts";
+export { hostsWith, type SurveyedHost } from "./capture/lookup.ts";
 export { loadSite } from "./load-site.ts";
 export { isOnDefaultPath } from "./schema.ts";
 export { findService, type SiteService } from "./service.ts";

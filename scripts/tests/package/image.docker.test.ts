@@ -1,6 +1,6 @@
 /** The image with the package, in which CI jobs start. */
 import { expect, test } from "vitest";
-import { dockerCommand, findEngine, programsOfImage } from "../../../harness/sandbox/programs/index.ts";
+import { dockerCommand, findEngine } from "../../../harness/sandbox/programs/index.ts";
 import { buildImage } from "../../build-image.ts";
 
 const TAG = "drillbook:test";
@@ -14,9 +14,6 @@ test("has the command and the programs of jobs, and asks for --privileged", { ti
     dockerCommand(engine, ["run", "--rm", "--network=none", TAG, "bash", "-ec", script]);
 
   expect(await run("npm --version; go version; type docker gcc git jq rsync sshd sudo")).toMatchObject({ ok: true });
-
-  const programs = new Set((await run("ls /usr/bin /usr/sbin")).stdout.split("\n"));
-  expect([...programsOfImage("runner").difference(programs)]).toEqual([]);
 
   expect((await run("drillbook run etcd-quorum-loss")).stdout).toMatch(/^SKIPPED.*--privileged/);
 });

@@ -119,12 +119,3 @@ test("adds only what the hosts have, and keeps the entries written by hand", asy
     { cert: "/etc/c.pem", key: "/etc/k.pem", usage: "client", on: ["kv1", "kv3"] },
   ]);
 });
-
-test("proposes no stub for the backup's unit, even while it runs", async () => {
-  const project = markdown("systemctl start nightly", "before: [{ block: systemctl, on: kv1, backup: true }]");
-
-  const { output } = await captureWith(project, { "unit:nightly.service": "daemon" });
-
-  expect(output).toContain("/etc/systemd/system/nightly.service");
-  expect(output).not.toContain("stubs");
-});

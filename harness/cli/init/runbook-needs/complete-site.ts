@@ -1,13 +1,8 @@
 /** Adds the users and certificates that a runbook needs to the site. Only what a real host has confirmed is added. */
 import { join } from "node:path";
 import { listOf, unique } from "../../../core/index.ts";
-import {
-  presenceOf,
-  type ClientCertificate,
-  type ProductionDependency,
-  type ProductionNeeds,
-} from "../../../runbook/index.ts";
-import { hasFeature, inventoryOf, type Inventory, type Platform } from "../../../sandbox/cluster/index.ts";
+import type { ClientCertificate, ProductionDependency, ProductionNeeds } from "../../../runbook/index.ts";
+import { hasFeature, type Platform } from "../../../sandbox/cluster/index.ts";
 import {
   addToSite,
   hostsWith,
@@ -16,7 +11,6 @@ import {
   type SurveyedHost,
 } from "../../../sandbox/site/index.ts";
 import { nameHosts, paragraphOf } from "./paragraphs.ts";
-import { proposeEntries } from "./propose-entries.ts";
 
 interface CapturedSite {
   readonly hosts: readonly SurveyedHost[];
@@ -28,20 +22,22 @@ interface CapturedSite {
 
 interface Completion {
   readonly changes: Capture["changes"];
-  /** What was added, and what the user has to add. */
+  /** What was added. */
   readonly paragraphs: readonly string[];
 }
 
 type Certificates = SiteAdditions["certificates"];
 
-/** Writes the entries that the hosts' answers determine, and proposes the others. */
+/** Debian's base-passwd, and the account of sshd. Every test machine has them. */
+const SYSTEM_USERS = new Set(["sshd", "nobody", "daemon", "bin", "sys", "backup", "www-data", "mail"]);
+
+/** Writes the entries that the hosts' answers determine. */
 export function completeSite(needs: ProductionNeeds, site: CapturedSite): Completion {
   const { cwd, folder, hosts, platform } = site;
-  const inventory = inventoryOf(platform);
 
-  const users = newUsersOf(needs.dependencies, hosts, inventory);
+  const users = newUsersOf(needs.dependencies, site);
   // kind does not apply a site's certificates.
-  const certificates = hasFeature(platform, "pods") ? [] : newCertificatesOf(needs.certificates, site, inventory);
+  const certificates = hasFeature(platform, "pods") ? [] : newCertificatesOf(needs.certificates, site);
   const changes = addToSite({ users, certificates }, folder, cwd);
 
   const added = [
@@ -50,31 +46,27 @@ export function completeSite(needs: ProductionNeeds, site: CapturedSite): Comple
       (entry) => `${listOf(pathsOf(entry))}, which each drill generates on ${listOf(entry.on ?? [])}`,
     ),
   ];
-  const generatedPaths = new Set(certificates.flatMap(pathsOf));
-  const remaining = needs.dependencies.filter(({ kind, name }) => kind !== "user" && !generatedPaths.has(name));
-  const proposals = proposeEntries({ ...needs, dependencies: remaining }, { ...site, inventory });
-
-  const paragraphs = [
-    ...paragraphOf(`Added to ${join(folder, "site.yaml")} for the runbook:`, added),
-    ...paragraphOf("The runbook also needs these, which are not in the site:", proposals),
-  ];
-  return { changes, paragraphs };
+  return { changes, paragraphs: paragraphOf(`Added to ${join(folder, "site.yaml")} for the runbook:`, added) };
 }
 
 function newUsersOf(
   dependencies: readonly ProductionDependency[],
-  hosts: readonly SurveyedHost[],
-  inventory: Inventory,
+  { hosts, platform }: CapturedSite,
 ): SiteAdditions["users"] {
-  const unlisted = dependencies.filter(({ kind, name }) => kind === "user" && !inventory.users.has(name));
-  // The machines keep the operating system's accounts, but they have `etcd` only if the site does.
-  const needed = unlisted.filter((user) => user.name === "etcd" || presenceOf(user, inventory) === "absent");
+  const known = new Set([...SYSTEM_USERS, ...Object.keys(platform.site?.users ?? {}), ...serviceUsersOf(platform)]);
+  const needed = dependencies.filter(({ kind, name }) => kind === "user" && !known.has(name));
 
   return unique(needed.map(({ name }) => name)).flatMap((name) => {
     const user = { kind: "user", name };
     const owners = hostsWith(user, hosts);
     return owners.length === 0 ? [] : { name, sudo: owners.every((host) => host.resultOf(user) === "sudoer") };
   });
+}
+
+function serviceUsersOf({ site }: Platform): readonly string[] {
+  const files = site?.hosts.flatMap((host) => Object.entries(host.files)) ?? [];
+  const units = files.flatMap(([path, { content }]) => (path.includes("/systemd/") ? [String(content)] : []));
+  return units.flatMap((unit) => unit.match(/(?<=^\s*User\s*=\s*)[\w.-]+/gm) ?? []);
 }
 
 function describeUser({ name, sudo }: SiteAdditions["users"][number], hosts: readonly SurveyedHost[]): string {
@@ -88,14 +80,13 @@ function describeUser({ name, sudo }: SiteAdditions["users"][number], hosts: rea
 function newCertificatesOf(
   used: readonly ClientCertificate[],
   { hosts, platform }: CapturedSite,
-  { installed }: Inventory,
 ): Certificates {
   const listed = platform.site?.certificates ?? [];
   const added: Certificates = [];
 
   const isInSite = (path: string, host: SurveyedHost): boolean => {
     const entries = [...listed, ...added].filter((entry) => pathsOf(entry).includes(path));
-    return entries.length === 0 ? installed.has(path) : entries.some(({ on }) => on?.includes(host.name) ?? true);
+    return entries.length === 0 ? platform.files?.includes(path) === true : entries.some(({ on }) => on?.includes(host.name) ?? true);
   };
   const isNew = (path: string, host: SurveyedHost): boolean =>
     host.resultOf({ kind: "file", name: path }) === "present" && !isInSite(path, host);

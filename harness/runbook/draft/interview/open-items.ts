@@ -1,5 +1,5 @@
 /** Groups a plan's questions by what they are about, so that the user is asked once for each block or value. */
-import { describeDiagnostic, unique } from "../../../core/index.ts";
+import { unique } from "../../../core/index.ts";
 import { unansweredMayFailsIn } from "../../plan/may-fail.ts";
 import { UNANSWERED } from "../../plan/plan-file.ts";
 import type { PlannedCommand } from "../../plan/planned-command.ts";
@@ -59,11 +59,10 @@ export function openItemsOf(context: MenuContext): readonly OpenItem[] {
   });
 }
 
-/** Only the fix of a missing dependency is shown, because it lies in the site. The menu offers the others. */
 function problemsIn(questions: readonly Question[]): readonly string[] {
   const problems = questions.filter(({ rule }) => rule !== "unanswered-run" && rule !== "unanswered-on");
   return unique(
-    problems.map((problem) => (problem.isMissingDependency ? describeDiagnostic(problem) : problem.message)),
+    problems.map((problem) => problem.message),
   );
 }
 
@@ -94,13 +93,13 @@ function subjectOf(question: Question, context: MenuContext): Subject | undefine
   }
 }
 
-const LOCATION_RULES: ReadonlySet<Question["rule"]> = new Set(["unanswered-on", "program-elsewhere"]);
+const LOCATION_RULES: ReadonlySet<Question["rule"]> = new Set(["unanswered-on"]);
 
 function commandSubjectOf(question: Question, context: MenuContext): Subject | undefined {
-  const { isMissingDependency, rule, topic } = question;
+  const { rule, topic } = question;
 
   // Skipping the command that replaces the wrong member would answer that question, but ruin the drill.
-  const isAboutCommand = topic === "command" || (topic === "answer" && rule !== "other-member") || isMissingDependency;
+  const isAboutCommand = topic === "command" || (topic === "answer" && rule !== "other-member");
   const planned = isAboutCommand ? commandOf(question, context) : undefined;
   if (planned === undefined || planned.block === 0) return undefined;
 

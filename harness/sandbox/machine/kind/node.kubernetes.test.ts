@@ -1,6 +1,5 @@
 /** Tests the behaviour of a node on kind's official image. The imitation of that image must pass the same tests. */
 import { expect, test } from "vitest";
-import { expectInventory } from "../../../../fixtures/live/expect-inventory.ts";
 import { startKindOrSkip } from "../../../../fixtures/live/kind-cluster.ts";
 import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
 import { kind } from "../../../index.ts";
@@ -14,8 +13,6 @@ test("boots and replaces a node that passes kubeadm's preflight in the closed ne
   await using started = await startKindOrSkip(context, platform, { ...scratch, allowOutside: false });
   const { cluster, engine } = started;
   const node = cluster.nodes[0] ?? expect.unreachable();
-
-  await expectInventory(platform, "docker", cluster);
 
   const config = await node.read("/kind/kubeadm.conf");
   expect.soft(config, "the configuration skips the preflight").not.toContain("preflight");

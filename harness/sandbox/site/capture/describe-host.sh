@@ -421,7 +421,7 @@ pids_of_root() {
 }
 
 look_up_file() {
-  if [[ -d $1 ]]; then echo directory; elif [[ -e $1 ]]; then echo present; else echo absent; fi
+  if [[ -e $1 ]]; then echo present; else echo absent; fi
 }
 
 look_up_program() {
@@ -431,14 +431,9 @@ look_up_program() {
 }
 
 look_up_unit() {
-  local state
-  state=$(property "$1" LoadState):$(property "$1" SubState):$(property "$1" TriggeredBy)
-
-  case $state in
-    :*) echo unknown ;;
-    not-found:*) echo absent ;;
-    *.timer*) echo present ;;
-    *:running:*) echo daemon ;;
+  case $(property "$1" LoadState) in
+    '') echo unknown ;;
+    not-found) echo absent ;;
     *) echo present ;;
   esac
 }

@@ -7,10 +7,10 @@ export interface Lookup {
 }
 
 /**
- * A `daemon` is a running service that no timer starts. A `sudoer` may run any command as root.
+ * A `sudoer` may run any command as root.
  * The result is `unknown` if the host was not asked, or could not tell.
  */
-export const LOOKUP_RESULTS = ["absent", "unknown", "present", "directory", "daemon", "sudoer"] as const;
+export const LOOKUP_RESULTS = ["absent", "unknown", "present", "sudoer"] as const;
 
 /** What a host answers to one lookup. */
 export type LookupResult = (typeof LOOKUP_RESULTS)[number];

@@ -61,8 +61,6 @@ test("completes the site from a runbook, and neither reads nor runs what it name
   expect(site.certificates).toEqual([{ cert: CERT, key: KEY, usage: "client", on: ["db1"] }]);
   expect(site.stubs).toBeUndefined();
 
-  expect(output.match(/stubs: \[.*\]/g)).toEqual(["stubs: [exporter.service]", `stubs: [${PAGER}]`]);
-  expect(output).toContain(`site/hosts/db1${TEMPLATE}`);
   expect(output).toContain("out of date:\n  restore.md:5: /etc/retired/cluster.env was not found on db1.\n\n");
   for (const name of ["haproxy.service", "alice", "vault"]) expect(output).toContain(`${name} was not found`);
   expect(sent + output + Object.values(files).join()).not.toMatch(/CANARY|crafted/);
