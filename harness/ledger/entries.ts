@@ -578,8 +578,12 @@ export const ENTRY_SCHEMAS = {
       name: marked(text, "quoted"),
       file: authored,
       line: id,
-      /** What is missing, and how to correct the site or the runbook. */
+      /** What is missing. Without a `siteEntry`, it also says how to correct the site or the runbook. */
       advice: authored,
+      /** What would supply it: an item of this key of site.yaml, in YAML's flow style. */
+      siteEntry: z
+        .strictObject({ key: z.enum(["certificates", "packages", "stubs", "users", "variables"]), value: authored })
+        .exactOptional(),
     },
     /** Rolling restart progress: one member restarted, or the final wait for steady state ended. */
     restart: {
@@ -589,6 +593,8 @@ export const ENTRY_SCHEMAS = {
       isReboot: z.literal(true).exactOptional(),
       /** For `failed`: the service that did not start after the reboot. */
       notStartedAtBoot: setting.exactOptional(),
+      /** For `restarted`: the service that Drillbook started after the reboot. It was not enabled before the fault either. */
+      startedByHarness: setting.exactOptional(),
       detail: text,
     },
     /** A fatal error or panic in a process's log. */
@@ -771,6 +777,8 @@ export type RoleEntry = EntryByKind["role"];
 export type ServiceProbeEntry = EntryByKind["service-probe"];
 export type ServiceReadEntry = EntryByKind["service-read"];
 export type DependencyKind = EntryByKind["missing-dependency"]["need"];
+/** An entry that Drillbook proposes for site.yaml. */
+export type SiteEntry = NonNullable<EntryByKind["missing-dependency"]["siteEntry"]>;
 export type StepEntry = EntryByKind["step"];
 export type RunErrorEntry = EntryByKind["run-error"];
 export type UpgradeEntry = EntryByKind["upgrade"];

@@ -41,8 +41,9 @@ export type { Snippet } from "./commands/snippet.ts";
 export { complaintsOf, hintFor } from "./dependencies/hints.ts";
 export { dependenciesAtStop, listLiteralPaths, type NamedDependency } from "./dependencies/of-stop.ts";
 export { describeHowToAdd, describeMissingDependency } from "./dependencies/describe-missing-dependency.ts";
+export { siteEntryFor, type Gap } from "./dependencies/site-entries.ts";
 export { listDependencies } from "./dependencies/list-dependencies.ts";
-export { hostOfUrl, unitFilesOf, type Dependency, type LocatedDependency } from "./dependencies/dependency.ts";
+export { hostOfUrl, isPath, unitFilesOf, type Dependency, type LocatedDependency } from "./dependencies/dependency.ts";
 export {
   listProductionNeeds,
   type ClientCertificate,

@@ -19,7 +19,7 @@ export function suitsLoneMember(run: RecordedRun, peerUrl: string): boolean {
 }
 
 export function isOnLoopback(url: string): boolean {
-  return ["localhost", "127.0.0.1"].includes(URL.parse(url)?.hostname ?? "");
+  return ["localhost", "127.0.0.1", "[::1]"].includes(URL.parse(url)?.hostname ?? "");
 }
 
 /** The peer URLs that are right on the user's site, and that the drill's nodes do not have. A move makes them wrong. */

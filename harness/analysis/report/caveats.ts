@@ -18,6 +18,7 @@ import {
   describeAutomaticRestarts,
   describeSiteGaps,
   describeSmallerDatabase,
+  describeStartsAfterReboot,
 } from "./site.ts";
 import { describeSkippedPlays, describeStepCoverage, hasRunAsWritten } from "./steps.ts";
 import { describeTermRollback } from "./term-rollback.ts";
@@ -67,6 +68,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...always("note", describeInspections(ledger, result)),
     ...always("note", [
       ...remarksOf(ledger, result),
+      ...describeStartsAfterReboot(ledger),
       ...backupNotes,
       ...describeClientChanges(ledger),
       ...describeTermRollback(ledger, result),

@@ -6,6 +6,7 @@ import { describeFailure, describeStop, examplesOf, sentencesIn } from "./failur
 import { describeFigures } from "./figures.ts";
 import { OUTCOME_MEANING, toSentence } from "./format.ts";
 import { plainText, sentencesOf } from "./plain-text.ts";
+import { introduceSiteYaml } from "./site-entries.ts";
 import { describeLine, locationOfStep, type FailedStep } from "./steps.ts";
 
 export interface Opening {
@@ -57,7 +58,7 @@ function explainMissingVerdict(ledger: Ledger, result: DrillResult, failedStep: 
   // This may also mean that the runbook is out of date. The other notes only say that nothing was tested.
   const missing = entriesOf(ledger, "missing-dependency").map(({ advice, file, line }) => `${file}:${line}: ${advice}`);
   if (missing.length > 0) {
-    return { texts: [toSentence(notes[0] ?? ""), ...missing], notes: [] };
+    return { texts: [toSentence(notes[0] ?? ""), ...missing, ...introduceSiteYaml(ledger)], notes: [] };
   }
 
   const hasRunError = entriesOf(ledger, "run-error").length > 0;

@@ -9,6 +9,7 @@ import { backupFacts, factsOf, volumeFacts, type Fact } from "./facts.ts";
 import { openingOf } from "./headline.ts";
 import { lastMemberErrors } from "./member-events.ts";
 import { describeDowntimes, objectivesOf, type Objective } from "./objectives.ts";
+import { siteYamlOf } from "./site-entries.ts";
 import { describeFailedStep, failedStepOf, type FailedStep } from "./steps.ts";
 
 /** The content of one run's report. All text is untrusted, so each output format must escape it. */
@@ -22,6 +23,8 @@ export interface RunReport {
   readonly blocks: readonly FailureBlock[];
   /** What belongs to no block, such as why a failure is excused. */
   readonly explanation: readonly string[];
+  /** The lines to add to site.yaml, which follow the explanation. */
+  readonly siteYaml: readonly string[];
   /** The headline and the explanation, for a format that has one field for both. */
   readonly summary: string;
   readonly objectives: readonly Objective[];
@@ -76,6 +79,7 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
     headline,
     blocks,
     explanation,
+    siteYaml: siteYamlOf(ledger),
     summary: [headline, ...explanation].join(" "),
     objectives: objectivesOf(result),
     caveats: caveatsOf(ledger, result, notes),
@@ -129,10 +133,10 @@ export function proseOf({ blocks, result, stop, stopQuote, summary }: RunReport)
 }
 
 /** The lines that follow the summary in JUnit and Allure. */
-export function detailsOf({ blocks, caveats, failedStep, logs, stop }: RunReport): readonly string[] {
+export function detailsOf({ blocks, caveats, failedStep, logs, siteYaml, stop }: RunReport): readonly string[] {
   const caveatLines = caveats.map(({ label, value }) => `${label}: ${value}`);
   const blockLines = numberBlocks(blocks).flatMap(linesOfBlock);
-  const lines = [...blockLines, stop ?? "", failedStep?.output ?? "", ...logs, ...caveatLines];
+  const lines = [...siteYaml, ...blockLines, stop ?? "", failedStep?.output ?? "", ...logs, ...caveatLines];
   return lines.filter((line) => line !== "");
 }
 

@@ -21,6 +21,20 @@ test.for([true, false])("mentions the start limit only if Drillbook has reset it
   expect(description?.includes("reset the unit's start limit")).toBe(hasResetStartLimit);
 });
 
+test("says in the verdict which members Drillbook has started after their reboot", () => {
+  const healthy = healthyLedger();
+  const entries = healthy.entries.map((entry) =>
+    entry.kind === "restart" && entry.node === "n2" ? { ...entry, startedByHarness: "kv" } : entry,
+  );
+  const ledger = { ...healthy, entries };
+
+  expect(caveatsOf(ledger, judge(ledger), [])).toContainEqual({
+    label: "note",
+    value: expect.stringContaining("kv would not have started by itself after the reboot of n2,"),
+    isInVerdict: true,
+  });
+});
+
 function caveatsInVerdict(spec: Partial<DrillSpec>, dataBytes: number): string {
   const ledger = healthyLedger();
   const result = judge(ledger);

@@ -62,6 +62,16 @@ export function describeAutomaticRestarts(ledger: Ledger): readonly string[] {
   });
 }
 
+/** Says which members would have stayed down after a reboot, whatever the runbook does. */
+export function describeStartsAfterReboot(ledger: Ledger): readonly string[] {
+  const restarts = entriesOf(ledger, "restart").filter(({ startedByHarness }) => startedByHarness !== undefined);
+
+  return [...Map.groupBy(restarts, ({ startedByHarness }) => startedByHarness)].map(([service, ofService]) => {
+    const nodes = ofService.flatMap(({ node }) => node ?? []);
+    return `${service} would not have started by itself after the reboot of ${listHosts(ledger, nodes)}, so Drillbook started it. Its unit was not enabled before the fault either, which requires WantedBy= under [Install].`;
+  });
+}
+
 /** The site's versions that the servers did not have. */
 function otherVersionsOf(ledger: Ledger): readonly string[] {
   const servers = entriesOf(ledger, "server-version");

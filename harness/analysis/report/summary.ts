@@ -45,6 +45,7 @@ export function renderSummary(report: RunReport): string {
     `## ${report.verdict.toUpperCase()}: ${mdEscape(report.headline)}`,
     `Scenario: ${mdEscape(result.title)}`,
     ...report.explanation.map(mdEscape),
+    codeBlock(report.siteYaml),
     ...numberBlocks(report.blocks).flatMap(renderBlock),
     report.blocks.length > 0 && problems.length > 0 ? "### Checks" : "",
     ...problems.map(describeProblem),

@@ -43,7 +43,14 @@ export function renderVerdict(report: RunReport, options: RenderVerdictOptions):
   const logs = isUnexplained ? report.logs : [];
 
   const tables = [figureRows(report), nextStepRows(report, options)].map(alignRows);
-  return `${heading}\n\n${renderParagraphs([...failureParagraphs(report), logs, ...tables])}\n`;
+  const parts = [
+    heading,
+    renderParagraphs(failureParagraphs(report)),
+    // Indented lines would belong to the last key of the file into which they are pasted.
+    report.siteYaml.map(toSafeLine).join("\n"),
+    renderParagraphs([logs, ...tables]),
+  ];
+  return `${parts.filter((part) => part !== "").join("\n\n")}\n`;
 }
 
 /** Explains the failure of a drill that is paused. Leaves out the outcome and the figures, which are not final. */

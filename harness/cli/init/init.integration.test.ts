@@ -355,7 +355,7 @@ describe("the backup", () => {
     ]);
   });
 
-  test("can be the team's systemd unit, which the site must have", async () => {
+  test("can be the team's systemd unit", async () => {
     cpSync(join(import.meta.dirname, "../../../fixtures/sites/debian"), at("site"), { recursive: true });
     write("r.md", `On deb1:${sh("sync")}`);
 
@@ -364,7 +364,6 @@ describe("the backup", () => {
     expect(parse(contentOf("r.plan.yaml")).before).toEqual([
       { run: expect.stringMatching(/^systemctl start kv-backup.service /), on: "deb2", backup: true },
     ]);
-    expect(await drillbook("read", "r.md", "--accept")).toBe(3);
   });
 });
 
@@ -460,20 +459,10 @@ describe("the machines", () => {
 
     await drillbook("init", "r.md", ...flags);
 
-    const { machines, values = {}, variables } = parse(contentOf("r.plan.yaml")) as Record<string, object | undefined>;
+    const { machines, variables } = parse(contentOf("r.plan.yaml")) as Record<string, object | undefined>;
     expect(machines).toEqual({ "db-1": "?", "192.0.2.22": "db2", "192.0.2.99": "?" });
-    expect(new Set(Object.values(values))).toEqual(new Set(["?"]));
     expect(variables).toBeUndefined();
   });
-});
-
-test("says why a command of the draft needs an answer", async () => {
-  write("r.md", `On the workstation:${sh("rke cert rotate")}`);
-
-  await drillbook("init", "r.md", "--fault=all-killed", "--backup=none");
-
-  expect(contentOf("r.plan.yaml")).toContain('run: "?"');
-  expect(terminal().out()).toContain('no program "rke"');
 });
 
 test("refuses to choose again for a drill that exists", async () => {
@@ -557,19 +546,4 @@ describe("a plan that cannot make sense", () => {
 
     expect(await drillbook("read", "r.sh")).toBe(exitCode);
   });
-});
-
-test.each([
-  ["rm -r /run/systemd/system/etcd.service.d", {}, 0],
-  ["rm /opt/etcd/marker", {}, 0],
-  ["mv /opt/etcd/etcd.env /root", {}, 0],
-  ["rm -rf /srv/etcd", {}, 3],
-  ["rm -rf /srv/etcd", { "/srv/etcd": "/var/lib/etcd" }, 0],
-  ["rm -rf /srv/etcd", { "/srv/etcd": "/srv/etcd" }, 0],
-])("looks for another data folder in %j with the values %j: exit code %i", async (command, values, exitCode) => {
-  write("r.md", sh(command));
-  await drillbook("init", "r.md", "--platform=etcd", "--fault=quorum-loss", "--backup=none");
-  write("r.plan.yaml", JSON.stringify({ runbook: "r.md", values, steps: [{ block: "etcd", on: "n1" }] }));
-
-  expect(await drillbook("read", "r.md", "--accept")).toBe(exitCode);
 });

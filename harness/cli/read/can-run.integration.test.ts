@@ -21,7 +21,7 @@ function write(files: Readonly<Record<string, string>>): void {
 }
 
 function drillOf(cluster: string, runbook: string, more = ""): string {
-  return `import { defineDrill, etcd, kind, loseData, microk8s, playbook, rke, script } from "drillbook";
+  return `import { defineDrill, etcd, loseData, microk8s, playbook, script } from "drillbook";
 import { definePlatform } from "drillbook/extend";
 export default defineDrill({ title: "t", cluster: ${cluster}, fault: loseData({ targets: "all" }), runbook: ${runbook}, ${more} });`;
 }
@@ -42,16 +42,7 @@ function markdownOf(command: string, on: string, plan = ""): Record<string, stri
 
 describe("Markdown", () => {
   test.each([
-    ["rke()", "workstation", "rke up\nrke version", 'r.md:5: The drill\'s machines have no program "rke".'],
-    ["rke()", "each member", "docker ps", READY],
-    ["kind()", "master-0", "sudo flux check", 'no program "flux"'],
-    ["kind()", "master-0", "kubeadm version && crictl ps", READY],
-    ["kind()", "workstation", "kubeadm version", 'This machine has no program "kubeadm"'],
-    ["kind()", "workstation", "ssh master-0 kubeadm version", READY],
-    ["kind()", "workstation", "ssh master-0 'cd /; argocd version'", 'no program "argocd"'],
-    ["kind()", "master-0", "kubectl exec db -- psql", READY],
     ["microk8s()", "n1", "microk8s refresh-certs --cert a.crt", 'cannot run "microk8s refresh-certs --cert"'],
-    ["microk8s()", "n1", "sudo /snap/bin/lxc list", 'no program "/snap/bin/lxc"'],
     ["microk8s()", "n1", "snap stop --disable microk8s; snap start --enable microk8s.daemon-kubelite", READY],
     ["microk8s()", "n1", "snap stop --enable microk8s", 'cannot run "snap stop --enable"'],
     ["microk8s()", "n1", "sudo microk8s stop", READY],
@@ -59,12 +50,6 @@ describe("Markdown", () => {
     ["microk8s()", "n1", "microk8s join n2:25000/a --worker", 'cannot run "microk8s join --worker"'],
     ["microk8s()", "n1", "microk8s dbctl backup /a", "these arguments. They accept: microk8s dbctl backup [-o <file>]"],
     ['microk8s({ workloadKind: "keys" })', "n1", "microk8s dbctl backup", 'cannot run "microk8s dbctl backup"'],
-    ["etcd()", "n1", "/usr/bin/etcdutl version", 'no program "/usr/bin/etcdutl"'],
-    ["etcd()", "n1", "cp /bin/true /opt/tool\n/opt/tool", WITH_WARNINGS],
-    ["etcd()", "n1", "echo Tell 192.0.2.1", READY],
-    ["etcd()", "n1", "ssh n2 'set -a; . /opt/team/env; ls'", "/opt/team/env"],
-    ["etcd()", "n1", "echo A=1 >/opt/env\nsource /opt/env", READY],
-    ["etcd()", "n1", ". /etc/os-release; cp -r . /opt/copy; [ -f /opt/a ] && . /opt/a", READY],
     ["etcd()", "n1", "ls ${FOLDER:?}", "Nothing sets $FOLDER"],
     ['definePlatform({ ...etcd(), commands: ["/opt/tool ..."] })', "n1", "/opt/tool --all", READY],
   ])("checks %s on %s for %j", async (cluster, on, command, printed) => {
@@ -82,15 +67,15 @@ describe("Markdown", () => {
     await expectReading("r.md", printed, "--accept");
   });
 
-  test.each([
-    "etcdctl --endpoints n2:2379 member list",
-    "etcdctl --cacert /etc/kubernetes/ca.crt --cert /etc/kubernetes/a.crt --key /etc/kubernetes/a.key member list",
-  ])("drafts a plan that leaves nothing open for %j", async (command) => {
-    write({ ...markdownOf(command, "n1"), "drill.ts": drillOf("etcd()", '"r.md"') });
+  test.each(["etcdctl --endpoints n2:2379 member list"])(
+    "drafts a plan that leaves nothing open for %j",
+    async (command) => {
+      write({ ...markdownOf(command, "n1"), "drill.ts": drillOf("etcd()", '"r.md"') });
 
-    await drillbook("read", "drills/d/r.md", "--write");
-    await expectReading("r.md", READY, "--accept");
-  });
+      await drillbook("read", "drills/d/r.md", "--write");
+      await expectReading("r.md", READY, "--accept");
+    },
+  );
 
   test.each([
     ["n1", "Only one machine saves /root/a.db"],
@@ -105,8 +90,8 @@ describe("Markdown", () => {
 
   test("checks the script that takes the backup", async () => {
     const drill = drillOf("etcd()", '"r.md"', 'backup: script("b.sh"), objectives: { rpo: "1h" }');
-    write({ ...markdownOf("true", "n1"), "b.sh": "vendor-tool save", "drill.ts": drill });
-    await expectReading("r.md", "b.sh:1: The drill's machines have no program", "--accept");
+    write({ ...markdownOf("true", "n1"), "b.sh": "read -p Sure? reply", "drill.ts": drill });
+    await expectReading("r.md", 'b.sh:1: "read" needs interactive input.', "--accept");
   });
 
   test.for(["etcdctl ... member list", "ssh n2 etcdctl ... member list", "ssh n2 'cd /; etcdctl ... member list'"])(
@@ -139,7 +124,6 @@ export default defineCases({ title: "t", cluster: etcd(), fault: kill({ targets:
   test.each([
     { name: "yaml", host: "kv1", command: "etcdctl --endpoints http://192.0.2.31:4001 member list", printed: READY },
     { name: "debian", host: "deb1", command: "etcdctl member list; echo $ETCDCTL_CACERT", printed: READY },
-    { name: "debian", host: "deb1", command: "curl http://192.0.2.11:2379/health", printed: "use https://" },
     { name: "flags", host: "db1", command: "etcdctl member list", printed: "ETCDCTL_*" },
   ])("takes TLS and variables from the site $name for `$command`", async ({ command, host, name, printed }) => {
     write({ ...markdownOf(command, host), "drill.ts": drillOf('etcd({ site: "site" })', '"r.md"') });
@@ -161,81 +145,20 @@ export default defineCases({ title: "t", cluster: etcd(), fault: kill({ targets:
 });
 
 test.each([
-  ['main() {\n  vendor-tool\n}\nmain "$@"', "r.sh:2: The drill's machines have no program"],
-  ["unused() { vendor-tool; }", READY],
-  ["if [ -d /a ]; then vendor-tool; fi", WITH_WARNINGS],
-  ["command -v vendor-tool || exit 1\nvendor-tool", "r.sh:2: The drill's machines have no program"],
-  ["ssh n1 bash <<EOF\nvendor-tool\nEOF", 'no program "vendor-tool"'],
-  ["ssh root@db-0 true", 'r.sh:1: No machine is called "db-0".'],
-  ["if [ -d /a ]; then scp /a db-0:/a; fi", WITH_WARNINGS],
-  ["etcdctl --cacert /etc/ssl/team.pem member list", "have no /etc/ssl/team.pem"],
-  [". /opt/team/env", "have no /opt/team/env"],
-  ["OPTIONS=-q; ssh $OPTIONS n1 true", READY],
+  ['vendor-tool "$1" "$FOLDER"', READY],
   ["source ./settings.sh\nls $SHARED", READY],
-  ['true\nls "$FOLDER"', "r.sh:2: Nothing sets $FOLDER."],
-  ["FOLDER=${FOLDER:?}", "Nothing sets $FOLDER."],
-  ['ls "${FOLDER:-/}" $N1_ADDRESS; if [ -n "$MORE" ]; then ls "$MORE"; fi', READY],
-  ['. /etc/etcd/etcdctl.env; ls "$FOLDER"', WITH_WARNINGS],
-  ['ls "$1"', "The script needs argument 1."],
-  ['ls "$1"', "$(ls -t "],
-  ['FILE="${1:-}"\n[ -z "$FILE" ] && { echo Usage; exit 1; }', "r.sh:2: The script needs argument 1."],
-  ["usage() { exit 2; }\nif [[ -z ${2-} ]]; then usage; fi", "The script needs argument 2."],
-  ['FILE=${1:-}; test -f "${FILE}" || exit 1', "The script needs argument 1."],
-  ['if [ ! -f "$1" ]; then exit 1; fi', "The script needs argument 1."],
-  ['case "${1:-}" in save) sync ;; *) exit 2 ;; esac', "The script needs argument 1."],
-  ['case "${1:-}" in save | "") sync ;; *) exit 2 ;; esac', READY],
-  ['FILE=${1:-/a}; [ -n "$FILE" ] || exit 1', READY],
-  ['FILE=${1:-}; [ -n "$FILE" ] || FILE=/a; [ -n "$FILE" ] || exit 1', READY],
-  ['if [ -z "${1:-}" ]; then sync || exit 1; exit 0; fi', READY],
-  ['[ -n "${1:-}" ] && exit 1', READY],
-  ['show() { ls "$1"; }; show /', READY],
   ["ls | while read -r name; do echo $name; done", READY],
   ["true\nif true; then", "cannot be parsed"],
-  ['[ "$1" != -h ] || echo "Try 192.0.2.1" >&2', READY],
-  ['log() { echo "$(date) $*"; }\nlog 192.0.2.1\ncat <<EOF\n192.0.2.2\nEOF', READY],
-  ["echo 192.0.2.1 a >>/etc/hosts", "No machine has the address"],
-  ["for n in 1 2; do ssh 192.0.2.1$n true; done", READY],
 ])("checks the script %j", async (text, printed) => {
   write({ "r.sh": text, "settings.sh": "SHARED=1", "drill.ts": drillOf("etcd()", 'script("r.sh")') });
   await expectReading("r.sh", printed);
 });
 
-test.each([
-  ["source ./lib.sh\nhelper $SHARED", "The functions that this line may define are not checked."],
-  ['source "./env/${STAGE:-dev}.sh"; ls "$FOLDER"', "Nothing sets $FOLDER, unless a sourced file does"],
-  ['on() { ssh "$1" "$2"; }\non n1 vendor-tool', "This ssh command is not checked"],
-  [
-    'KC=~/.kube/lab; k() { kubectl --kubeconfig "$KC" "$@"; }; if k version; then :; fi',
-    "This kubeconfig is not checked",
-  ],
-])("says what it has not checked in the script %j", async (text, warning) => {
-  write({ "r.sh": text, "lib.sh": "SHARED=1; helper() { :; }", "drill.ts": drillOf("etcd()", 'script("r.sh")') });
-
-  await expectReading("r.sh", WITH_WARNINGS);
-  expect(terminal().out()).toContain(warning);
-});
-
 describe("a playbook", () => {
-  const files = {
-    "drill.ts": drillOf("etcd()", 'playbook("r.yml", { vars: { given: 1 } })'),
-    "roles/fix/tasks/main.yml": '- ping:\n- command: "ls {{ folder }}"',
-    "roles/fix/defaults/main.yml": 'folder: "{{ base }}/data"',
-    "unit.j2": "{% for host in groups.all %}{{ host }}:{{ port }}{% endfor %}",
-  };
+  const files = { "drill.ts": drillOf("etcd()", 'playbook("r.yml", { vars: { given: 1 } })') };
 
   test.each([
-    ['- shell: "cd / && \\\n\tls"\n  - command: ls {{ last }}', 'r.yml:5: Nothing sets the variable "last"'],
-    ['- shell: "cd /\nls"\n  - command: vendor-tool', "r.yml:5: The drill's machines have no program"],
-    ["- command: ls {{ given }} {{ other | default('/') }} {{ ansible_host | lower }}", READY],
-    ["- { command: ls, register: out }\n  - set_fact: a={{ out.stdout }}\n  - command: ls {{ a }}", READY],
-    ["- command: docker_id={{ '{{.Id}}' }} ls", READY],
-    ["- { command: 'ls {{ other }}', when: other is defined }", READY],
-    ["- { command: vendor-tool, when: given > 1 }", WITH_WARNINGS],
-    ["- import_role: { name: fix }", 'roles/fix/tasks/main.yml:2: Nothing sets the variable "base"'],
-    ["- template: { src: unit.j2, dest: /etc/a }", 'Nothing sets the variable "port"'],
-    ["- command: ls {{ hostvars[groups.all[0]]['rack'] }}", 'Nothing sets the variable "rack"'],
-    ["- command: ls {{ hostvars.n1.given }} {{ hostvars['n1'].rack | default('') }}", READY],
-    ["- command: ls {{ groups['clients'] | first }}", WITH_WARNINGS],
+    ["- command: vendor-tool {{ given }} {{ other }}", READY],
     ["- include_tasks: '{{ given }}.yml'", WITH_WARNINGS],
     ["- group_by: key=etcd_{{ given }}\n- hosts: etcd_1[0]", READY],
     ["- group_by: key=etcd_{{ given }}\n- hosts: all:!workers", 'Which machines are "workers"?'],

@@ -74,11 +74,7 @@ test("reads a drill's file if the runbook is a function in it", async () => {
 });
 
 test.each([
-  ["#!/usr/bin/env no-such-shell", "{}", "r.sh:1: The drill's machines have no no-such-shell."],
-  ["true\nvendor-tool restore", "{}", 'r.sh:2: The drill\'s machines have no program "vendor-tool".'],
-  ["true\nssh 10.0.0.7 true", "{}", "r.sh:2: No machine has the address 10.0.0.7."],
   ["true\nread -p Sure? a", "{}", 'r.sh:2: "read" needs interactive input.'],
-  ["a=${1:?} b=${2:?usage}", '{ args: ["a"] }', "r.sh:1: The script needs argument 2."],
   ["source ../lib.sh", "{}", "r.sh:1: ../lib.sh is not in the directory that Drillbook copies"],
   ["etcdutl snapshot restore /a.db", "{}", "r.sh:1: No step saves this snapshot."],
   ["true", '{ on: "survior" }', "Did you mean survivor?"],

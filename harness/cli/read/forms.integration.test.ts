@@ -44,15 +44,8 @@ function playbookOf(task: string): Files {
 }
 
 const FAULTY_COMMANDS = {
-  "unknown-host": "scp /a kv-8:/a",
-  "unknown-address": "curl https://192.0.2.8/a",
-  "unknown-user": "scp /a ops@n3:/a",
-  "missing-service": "sudo systemctl restart kv",
-  "unknown-file": "cat /etc/kv/etcd.toml",
-  "plain-http": "curl http://n3:2379/health",
   "endless-command": "tail -F /var/log/a",
   "interactive-command": "nano /a",
-  "missing-program": "vendor-tool",
   "skip-hash-check": "etcdutl snapshot restore /a.db --skip-hash-check",
 };
 const COMMANDS = Object.values(FAULTY_COMMANDS).join("\n");
@@ -70,20 +63,12 @@ test.for([
   expect(diagnostics.map(({ line, rule }) => `${line} ${rule}`)).toEqual(expect.arrayContaining(expected));
 });
 
-test("leaves to the run what a script without set -e may get over", async () => {
-  const { diagnostics } = await read({ "r.sh": COMMANDS });
-
-  const rules = withSeverity(diagnostics, "question").map(({ rule }) => rule);
-  expect(rules).toEqual(["unknown-host", "unknown-address", "unknown-user", "missing-program", "unsaved-snapshot"]);
-});
-
-test("lists a here-document's commands, and checks them against the machine that runs them", async () => {
+test("lists a here-document's commands", async () => {
   const script = "ssh master-0 <<EOF\nkubeadm version\nssh workstation kubeadm version\nEOF";
 
-  const { diagnostics, plannedCommands } = await read({ "r.sh": script }, "kind()");
+  const { plannedCommands } = await read({ "r.sh": script }, "kind()");
 
   expect(plannedCommands.map(({ line }) => line)).toEqual([1, 2, 3]);
-  expect(diagnostics).toMatchObject([{ line: 3, rule: "program-elsewhere" }]);
 });
 
 test.for([
@@ -119,10 +104,6 @@ test.for([
   { task: "import_tasks: rejion.yml", severities: ["error", "question"] },
   { task: "ping:\n- import_playbook: rejoin.yaml", severities: ["error", "question"] },
   { task: "import_tasks: rejoin.yml", severities: [] },
-  { task: "copy: { dest: /a, content: log to 192.0.2.8 }", severities: ["warning"] },
-  { task: "wait_for: { host: 192.0.2.8 }", severities: ["question"] },
-  { task: "service: { name: kv, state: stopped }", severities: ["question"] },
-  { task: "command: curl --cert /pki/{{ inventory_hostname }}.pem n1", severities: [] },
   { task: "include_tasks: optional.yml", severities: ["warning"] },
   { task: "ping:\n- import_playbook: ../above.yml", severities: ["warning"] },
   { task: "ping:\n- import_playbook: team.etcd.rejoin", severities: ["warning"] },

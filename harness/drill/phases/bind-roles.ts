@@ -139,7 +139,9 @@ function memberIdVariables(
   for (const { node, role } of names) {
     // A site's member need not have its host's name.
     const peerUrl = nodes.find(({ name }) => name === node)?.peerUrl ?? "";
-    const id = members.find(({ name, peerUrls }) => name === node || peerUrls.includes(peerUrl))?.memberId ?? "";
+    const listed = members.find(({ name, peerUrls }) => name === node || peerUrls.includes(peerUrl));
+    // A single member may list itself on loopback.
+    const id = listed?.memberId ?? statuses.find((status) => status.node === node)?.memberId ?? "";
     if (/^\d+$/.test(id)) variables[`${variablePrefix(role)}_MEMBER_ID`] = BigInt(id).toString(16);
   }
   return variables;

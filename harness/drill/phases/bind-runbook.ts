@@ -28,9 +28,17 @@ import { withoutIdleSpares } from "./bind-roles.ts";
 import type { Drill } from "./drill.ts";
 
 /** Lists the machines and role names (e.g. `survivor`) that a runbook can use. */
-export function runEnvOf(
-  { allowOutside, backup, choices, fault, preparation, variant, roles, platform, trackedFiles }: Drill,
-): RunEnv {
+export function runEnvOf({
+  allowOutside,
+  backup,
+  choices,
+  fault,
+  preparation,
+  variant,
+  roles,
+  platform,
+  trackedFiles,
+}: Drill): RunEnv {
   const { addresses, files, members } = platform;
   const nodes = nodeNamesOf(platform);
   const workers = workerNamesOf(platform);

@@ -123,7 +123,10 @@ async function drill(context: TestContext, unopened: Runbook, { fault = "true", 
     recorder: ledger,
   });
   await using runbook = await openRunbook(unopened, { run });
-  const dependencies = new DependencyWatch({ changeLog, cluster, drill: { platform: etcd() }, ledger, run }, runbook);
+  const dependencies = new DependencyWatch(
+    { changeLog, cluster, drill: { platform: etcd() }, ledger, run, substrate },
+    runbook,
+  );
 
   let ending: string;
   try {
@@ -289,6 +292,22 @@ test("finds a host in ssh's configuration, and a program in a login shell's PATH
   const { ending } = await drill(context, markdownOf("ssh jump true\nbash -lc team-tool"), { setup });
 
   expect(ending).toBe("passed");
+});
+
+test("says where a program is that only a login shell finds", async (context) => {
+  const setup = `mkdir -p /opt/kv/bin; cp /bin/true /opt/kv/bin/kv-tool; echo 'PATH=$PATH:/opt/kv/bin' >/root/.bash_profile`;
+
+  const { dependencies } = await drill(context, markdownOf("kv-tool"), { setup });
+
+  expect(dependencies).toMatchObject([
+    { advice: expect.stringContaining("/opt/kv/bin/kv-tool on n1, which is not on") },
+  ]);
+});
+
+test("reports kubectl as missing even if this computer has it", async (context) => {
+  const { dependencies } = await drill(context, markdownOf("kubectl get nodes"));
+
+  expect(dependencies).toMatchObject([{ name: "kubectl" }]);
 });
 
 test("fails with a hint if a script reports its lack in a function", async (context) => {

@@ -3,37 +3,54 @@
  * hint to the step whose output names it.
  */
 import { posix } from "node:path";
-import { inventoryOf, type Inventory } from "../../sandbox/cluster/index.ts";
-import { DrillError, hostNameOf, listOf, redact, tryOr } from "../../core/index.ts";
+import { hasFeature, inventoryOf, type Inventory } from "../../sandbox/cluster/index.ts";
+import { DrillError, hostNameOf, listOf, redact, tryOr, unique } from "../../core/index.ts";
 import { hasSucceeded, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
-import type { MachineDriver } from "../../sandbox/machine/index.ts";
+import type { MachineDriver, Substrate } from "../../sandbox/machine/index.ts";
 import { machinesOf, type ObserverContext } from "../observe/context.ts";
 import {
-  DEFAULT_REPOSITORY_PATH,
   complaintsOf,
   dependenciesAtStop,
   describeHowToAdd,
   describeMissingDependency,
   hintFor,
+  isPath,
+  siteEntryFor,
   WORKSTATION_ROLE,
   type Dependency,
+  type Gap,
   type LocatedDependency,
   type NamedDependency,
   type Runbook,
 } from "../../runbook/index.ts";
-import { isPath, surveyMachines, type Survey } from "./survey.ts";
+import { surveyMachines, type Survey } from "./survey.ts";
 
 const SURVEY_TIMEOUT_MS = 30_000;
 
 type DependencyContext = Pick<ObserverContext, "changeLog" | "cluster" | "ledger" | "run"> & {
   readonly drill: Pick<ObserverContext["drill"], "platform">;
+  readonly substrate: Pick<Substrate, "engine">;
 };
 
+interface SurveyedGap extends Gap {
+  /** The machines that need it, and lack it. */
+  readonly machines: readonly string[];
+}
+
+interface ProgramLocation {
+  readonly path: string;
+  /** The machines that have the program at this path. */
+  readonly machines: readonly string[];
+}
+
+/** Surveys the machines once, and answers from that survey for the rest of the drill. */
 export class DependencyWatch {
   readonly #ctx: DependencyContext;
   readonly #runbook: Runbook;
   readonly #machines: ReadonlyMap<string, MachineDriver>;
   readonly #inventory: Inventory;
+  /** An operator's pod has no shell, so nobody can ask it. */
+  readonly #hasUnaskedMachines: boolean;
   #before: ReadonlyMap<string, Survey> = new Map();
 
   constructor(ctx: DependencyContext, runbook: Runbook) {
@@ -43,8 +60,8 @@ export class DependencyWatch {
     this.#ctx = ctx;
     this.#runbook = runbook;
     this.#inventory = inventoryOf(ctx.drill.platform);
-    // An operator's pod has no shell.
     this.#machines = new Map(machines.filter(([, machine]) => machine.commandPrefix !== undefined));
+    this.#hasUnaskedMachines = this.#machines.size < machines.length;
   }
 
   /**
@@ -53,29 +70,22 @@ export class DependencyWatch {
    */
   async checkMachines(): Promise<void> {
     const { dependencies = [], literalPaths = [] } = this.#runbook;
-    const { ledger, run } = this.#ctx;
-    const repositoryPath = this.#ctx.drill.platform.site?.repositoryPath ?? DEFAULT_REPOSITORY_PATH;
+    const { drill, run, substrate } = this.#ctx;
+    const platform = { ...drill.platform, sharesHostPrograms: substrate.engine === null };
     const limits = { signal: run.signal, timeoutMs: SURVEY_TIMEOUT_MS };
 
     const files = literalPaths.map((name): Dependency => ({ kind: "file", name }));
-    const surveys = await surveyMachines(this.#machines, [...dependencies, ...files], repositoryPath, limits);
+    const surveys = await surveyMachines(this.#machines, [...dependencies, ...files], platform, limits);
     // Without the answer of every machine, nothing is certainly missing.
     if (surveys.size === 0 || surveys.size < this.#machines.size) return;
 
     this.#before = surveys;
-    const missingDependencies = dependencies.filter(
-      (dependency) => dependency.isCertain && this.#isMissingFor(dependency),
-    );
-    const firsts = firstOfEach(missingDependencies);
-    if (firsts.length === 0) return;
+    const gaps = this.#findGaps(dependencies);
+    if (gaps.length === 0) return;
 
-    for (const dependency of firsts) {
-      const { file, kind, line, name } = dependency;
-      const advice = redact(this.#describe(dependency));
-      ledger.record({ kind: "missing-dependency", atMs: run.clock.nowMs(), need: kind, name, file, line, advice });
-    }
+    for (const gap of gaps) this.#record(gap, gaps);
 
-    const count = firsts.length === 1 ? "1 dependency" : `${firsts.length} dependencies`;
+    const count = gaps.length === 1 ? "1 dependency" : `${gaps.length} dependencies`;
     throw new DrillError(
       "environment",
       "preflight",
@@ -89,15 +99,49 @@ export class DependencyWatch {
 
     const code = entry.number === undefined ? undefined : this.#runbook.code?.find(({ part }) => part === entry.part);
     const form = code === undefined ? "markdown" : "code";
-    const describeIfMissing = (dependency: Dependency): string | undefined =>
-      this.#wasMissing(dependency, entry.node) && !this.#isInChangeLog(dependency)
-        ? this.#describe({ ...this.#usesOf(dependency)[0], ...dependency, form, machine: undefined })
-        : undefined;
+    const describeIfMissing = (named: Dependency): string | undefined => {
+      // The output shows that the step's shell, whichever it is, has not found the program.
+      const [use] = this.#usesOf(named);
+      const dependency = { ...use, ...named, form, searchPath: use?.searchPath ?? "shell" } as const;
+      if (!this.#wasMissing(dependency, entry.node) || this.#isInChangeLog(dependency)) return undefined;
+
+      const { fix, message } = this.#describe(dependency, this.#machinesWithout(dependency));
+      return `${message} ${fix}`;
+    };
 
     const hint = hintFor(entry, { code, describeIfMissing, inventory: this.#inventory });
     const hinted = complaintsOf(entry).find((dependency) => describeIfMissing(dependency) !== undefined);
     const missing = this.#listMissing(entry, hinted);
     return { ...entry, ...(hint !== undefined && { hint }), ...(missing !== "" && { missing }) };
+  }
+
+  #findGaps(dependencies: readonly LocatedDependency[]): readonly SurveyedGap[] {
+    const missing = dependencies.filter((use) => use.isCertain && this.#machinesThatMiss(use).length > 0);
+
+    return firstOfEach(missing).map((first) => {
+      const uses = this.#usesOf(first);
+      const machines = unique(
+        uses.filter((use) => missing.includes(use)).flatMap((use) => this.#machinesThatMiss(use)),
+      );
+      const isOnOtherMachine = this.#machinesWithout(first).length < this.#before.size;
+      return { ...first, uses, machines, isOnOtherMachine, foundAt: this.#locate(first, machines)?.path };
+    });
+  }
+
+  #record(gap: SurveyedGap, gaps: readonly Gap[]): void {
+    const { drill, ledger, run } = this.#ctx;
+    const { site } = drill.platform;
+    const { file, kind, line, machines, name } = gap;
+
+    const isKind = hasFeature(drill.platform, "pods");
+    const entry = site?.folder === undefined ? undefined : siteEntryFor(gap, { site, isKind, gaps });
+    const { fix, message } = this.#describe(gap, machines);
+    const answer =
+      entry === undefined
+        ? { advice: redact(`${message} ${fix}`) }
+        : { advice: redact(message), siteEntry: { ...entry, value: redact(entry.value) } };
+
+    ledger.record({ kind: "missing-dependency", atMs: run.clock.nowMs(), need: kind, name, file, line, ...answer });
   }
 
   /** Returns a line for each path and user of a failed command that its machine has never had, except the hint's. */
@@ -113,7 +157,7 @@ export class DependencyWatch {
       const machine = this.#machineOf(dependency, node);
       const hostName = hostNameOf(this.#ctx.run, machine);
       const fact =
-        kind === "user" ? `The drill's machines have no user "${name}".` : `There is no ${name} on ${hostName}.`;
+        kind === "user" ? `The drill's machines have no user "${name}".` : `The machine ${hostName} never had ${name}.`;
 
       const host = machine === WORKSTATION_ROLE ? undefined : machine;
       return `${fact} If it exists there in production, ${describeHowToAdd(dependency, this.#inventory, host)}.`;
@@ -136,7 +180,7 @@ export class DependencyWatch {
     if (!wasAsked || this.#before.get(machine)?.has(dependency) !== false) return false;
 
     const existsNow = tryOr(() => this.#machines.get(machine)?.disk.exists(name), undefined);
-    return existsNow === false && !this.#isInChangeLog(dependency);
+    return existsNow === false && !this.#isInChangeLog(dependency, machine);
   }
 
   #usesOf({ kind, name }: Dependency): readonly LocatedDependency[] {
@@ -144,11 +188,33 @@ export class DependencyWatch {
     return dependencies.filter((other) => other.kind === kind && other.name === name);
   }
 
+  /** Lists the machines on which the command may run, unless one of them has the dependency. */
+  #machinesThatMiss(dependency: LocatedDependency): readonly string[] {
+    const candidates = this.#candidatesFor(dependency);
+    const without = this.#machinesWithout(dependency);
+    return candidates.every((machine) => without.includes(machine)) ? candidates : [];
+  }
+
   /** A program must be on the command's own machine. Anything else may be on any, since the fault decides the roles. */
-  #isMissingFor(dependency: LocatedDependency): boolean {
-    const own = dependency.kind === "program" ? this.#before.get(dependency.machine ?? "") : undefined;
-    const surveys = own === undefined ? [...this.#before.values()] : [own];
-    return !surveys.some((survey) => survey.has(dependency));
+  #candidatesFor({ kind, machine }: LocatedDependency): readonly string[] {
+    const all = [...this.#before.keys()];
+    if (kind !== "program" || machine === undefined) return all;
+    if (all.includes(machine)) return [machine];
+
+    // A role such as `survivor` is never the workstation's.
+    return this.#hasUnaskedMachines ? all : all.filter((name) => name !== WORKSTATION_ROLE);
+  }
+
+  #machinesWithout(dependency: Dependency): readonly string[] {
+    return [...this.#before].filter(([, survey]) => !survey.has(dependency)).map(([name]) => name);
+  }
+
+  /** Finds a program of the same name on these machines. */
+  #locate(dependency: Dependency, machines: readonly string[]): ProgramLocation | undefined {
+    const pathOn = (machine: string): string | undefined => this.#before.get(machine)?.locate(dependency);
+    const [path] = machines.flatMap((machine) => pathOn(machine) ?? []);
+
+    return path === undefined ? undefined : { path, machines: machines.filter((machine) => pathOn(machine) === path) };
   }
 
   #wasMissing(dependency: Dependency, node: string | null): boolean {
@@ -163,24 +229,32 @@ export class DependencyWatch {
     return dependency.kind === "program" && !isPath(dependency) ? answers.includes(false) : !answers.includes(true);
   }
 
-  /** A step may have made a program, a unit or a file, which is gone again. */
-  #isInChangeLog({ kind, name }: Dependency): boolean {
+  /** A step may have made a program, a unit or a file, which is gone again. @param machine default: any. */
+  #isInChangeLog({ kind, name }: Dependency, machine?: string): boolean {
     if (kind === "host" || kind === "user") return false;
 
-    const changes = this.#ctx.changeLog?.changes ?? [];
+    const changes = this.#ctx.changeLog?.changes.filter(({ node }) => node === (machine ?? node)) ?? [];
     const paths = changes.flatMap(({ from, path }) => (from === undefined ? [path] : [path, from]));
+    if (posix.isAbsolute(name)) {
+      const movedPaths = changes.flatMap(({ from, path }) => (from === undefined ? [] : [path, from]));
+      return paths.includes(posix.resolve(name)) || movedPaths.some((path) => name.startsWith(`${path}/`));
+    }
+
     const isOwnFile = (path: string): boolean => kind === "unit" || name.includes("/") || path.includes("bin/");
     return paths.some((path) => posix.basename(path) === posix.basename(name) && isOwnFile(path));
   }
 
-  #describe(dependency: Dependency & Pick<LocatedDependency, "form" | "machine">): string {
-    const { fix, message } = describeMissingDependency(dependency, this.#inventory);
-    const lacking = [...this.#before].filter(([, survey]) => !survey.has(dependency)).map(([name]) => name);
-    if (lacking.length === this.#before.size) return `${message} ${fix}`;
+  /** @param machines those that need it, and lack it. */
+  #describe(
+    dependency: Dependency & Pick<LocatedDependency, "form">,
+    machines: readonly string[],
+  ): ReturnType<typeof describeMissingDependency> {
+    const location = this.#locate(dependency, machines);
+    const isNowhere = location === undefined && this.#machinesWithout(dependency).length === this.#before.size;
+    if (isNowhere) return describeMissingDependency(dependency, this.#inventory);
 
-    const machines = dependency.machine === undefined ? lacking : [dependency.machine];
-    const hosts = listOf(machines.map((machine) => hostNameOf(this.#ctx.run, machine)));
-    return `Other machines have the program "${dependency.name}", but not ${hosts}. ${fix}`;
+    const hosts = listOf((location?.machines ?? machines).map((machine) => hostNameOf(this.#ctx.run, machine)));
+    return describeMissingDependency(dependency, this.#inventory, { hosts, foundAt: location?.path });
   }
 }
 

@@ -35,6 +35,7 @@ import { prepare } from "./preparation.ts";
 import { raiseTermForApplication } from "./raise-term.ts";
 import { endWatches, readBack, readBackAfterStop } from "./read-back.ts";
 import { runRecovery } from "./recover.ts";
+import { watchEnabledUnits } from "./enabled-units.ts";
 import { restartEveryMember } from "./rolling-restart.ts";
 import { enterPhase, type PhaseContext, type RunningDrill } from "./stage.ts";
 import { watchUnsupportedCalls, type UnsupportedCallWatch } from "./unsupported-calls.ts";
@@ -147,14 +148,27 @@ async function provision(
 
   const context: PhaseContext = { drill, settings, spec, cluster, run, ledger, hasLoad: Boolean(options.load) };
   const changeLog = runbook === null ? undefined : cleanup.use(createChangeLog(context));
-  const dependencies = runbook === null ? undefined : new DependencyWatch({ ...context, changeLog }, runbook);
+  const dependencies =
+    runbook === null ? undefined : new DependencyWatch({ ...context, changeLog, substrate }, runbook);
   const quorum = runbook === null ? undefined : cleanup.use(new QuorumWatcher(context));
   const probes = cleanup.use(startProbes({ ...context, recorder: ledger }));
   // Record the teardown phase even after an early exit, so that the recovery is not blamed for stopping the processes.
   cleanup.defer(() => ledger.record({ kind: "phase", atMs: run.clock.nowMs(), phase: "teardown" }));
 
   const observers = cleanup.use(new ObserverGroup());
-  const ctx = { ...context, changeLog, cleanup, dependencies, observers, probes, quorum, runbook, substrate };
+  const enabledUnits = cleanup.use(watchEnabledUnits(context));
+  const ctx = {
+    ...context,
+    changeLog,
+    cleanup,
+    dependencies,
+    enabledUnits,
+    observers,
+    probes,
+    quorum,
+    runbook,
+    substrate,
+  };
   await startObservers(ctx, "booted");
 
   await prepareWorkstation(cluster.workstation, drill.trackedFiles, drill.platform.site, run);

@@ -7,6 +7,7 @@ import type { ObserverGroup } from "../observe/observer-group.ts";
 import type { QuorumObserver, Runbook } from "../../runbook/index.ts";
 import type { Probes } from "../../sandbox/store/index.ts";
 import type { DependencyWatch } from "./missing-dependencies.ts";
+import type { EnabledUnits } from "./enabled-units.ts";
 import type { Drill, DrillSettings } from "./drill.ts";
 
 /** What every phase of a running drill works with: its definition, settings, checks, cluster and ledger. */
@@ -24,6 +25,7 @@ export interface RunningDrill extends PhaseContext {
   readonly substrate: Substrate;
   readonly probes: Probes;
   readonly observers: ObserverGroup;
+  readonly enabledUnits: EnabledUnits;
   /** Stops what it is given when the drill ends, however that happens. */
   readonly cleanup: AsyncDisposableStack;
 }

@@ -24,18 +24,24 @@ export interface EtcdMember {
   readonly peerUrls: readonly string[];
 }
 
-/** Where other machines reach a member. */
+/** A port of a member. */
 interface Listener {
   readonly port: number;
   readonly hasTls: boolean;
+  /** Whether other machines can connect to it. */
+  readonly isRemote: boolean;
 }
+
+/** etcd's defaults (https://etcd.io/docs/v3.6/op-guide/configuration/). */
+const DEFAULT_CLIENT_URL = "http://localhost:2379";
+const DEFAULT_PEER_URL = "http://localhost:2380";
 
 const LOOPBACK_HOSTS = new Set(["localhost", "127.0.0.1", "[::1]"]);
 const ANY_ADDRESS_HOSTS = new Set(["0.0.0.0", "[::]"]);
 
 /**
  * Undefined if no unit of the host starts etcd.
- * @throws DrillError `usage` if other machines could not reach the member.
+ * @throws DrillError `usage` if a URL of the member names another host.
  */
 export function readMember(host: SiteHost): EtcdMember | undefined {
   const service = findService(host, "etcd");
@@ -45,6 +51,7 @@ export function readMember(host: SiteHost): EtcdMember | undefined {
   const name = settings["name"] || "default";
   const user = directives["User"]?.at(-1) ?? "root";
   const workingDir = directives["WorkingDirectory"]?.at(-1)?.replace(/^-/, "") ?? "/";
+  const peer = listenerOf("listen-peer-urls", host, service, DEFAULT_PEER_URL);
 
   return {
     host,
@@ -57,9 +64,9 @@ export function readMember(host: SiteHost): EtcdMember | undefined {
     dataDir: posix.resolve("/", workingDir, settings["data-dir"] || `${name}.etcd`),
     walDir: settings["wal-dir"] ? posix.resolve("/", workingDir, settings["wal-dir"]) : undefined,
     configFile: configFile ?? environmentFiles.at(-1) ?? unitFiles.at(-1) ?? "",
-    client: listenerOf("listen-client-urls", host, service),
-    peer: listenerOf("listen-peer-urls", host, service),
-    peerUrls: peerUrlsOf(host, service),
+    client: listenerOf("listen-client-urls", host, service, DEFAULT_CLIENT_URL),
+    peer,
+    peerUrls: peerUrlsOf(host, service, peer),
   };
 }
 
@@ -95,32 +102,33 @@ function urlsIn(service: SiteService, setting: string): readonly URL[] {
   });
 }
 
-function listenerOf(setting: string, host: SiteHost, service: SiteService): Listener {
+function listenerOf(setting: string, host: SiteHost, service: SiteService, defaultUrl: string): Listener {
   const urls = urlsIn(service, setting).filter(({ protocol }) => protocol.startsWith("http"));
   const remoteUrls = urls.filter(({ hostname }) => !LOOPBACK_HOSTS.has(hostname));
   for (const url of remoteUrls) {
     if (!ANY_ADDRESS_HOSTS.has(url.hostname)) requireOwnHost(url, setting, host, service);
   }
 
-  const [url] = remoteUrls;
-  if (url === undefined) {
-    const problem = "etcd listens only on loopback, which a drill does not support: it connects from another machine";
-    throw refusal(service, `${problem}. Add the host's address to ${setting}.`);
-  }
-
+  const url = remoteUrls[0] ?? urls[0] ?? new URL(defaultUrl);
   const hasTls = url.protocol === "https:";
-  return { hasTls, port: Number(url.port || (hasTls ? 443 : 80)) };
+  return { hasTls, port: Number(url.port || (hasTls ? 443 : 80)), isRemote: remoteUrls.length > 0 };
 }
 
-function peerUrlsOf(host: SiteHost, service: SiteService): readonly string[] {
+function peerUrlsOf(host: SiteHost, service: SiteService, peer: Listener): readonly string[] {
   const setting = "initial-advertise-peer-urls";
-  for (const url of urlsIn(service, setting)) requireOwnHost(url, setting, host, service);
+  const remoteUrls = urlsIn(service, setting).filter(({ hostname }) => !LOOPBACK_HOSTS.has(hostname));
+  for (const url of remoteUrls) requireOwnHost(url, setting, host, service);
 
   const advertised = listIn(service, setting);
   if (advertised.length > 0) return advertised;
 
   // A member with data ignores the setting, so a running cluster may lack it.
-  return [urlOf(listenerOf("listen-peer-urls", host, service), host.address ?? host.name)];
+  return [urlOf(peer, peer.isRemote ? (host.address ?? host.name) : "localhost")];
+}
+
+/** Whether the URL leads only to the machine on which it is used. */
+export function isLoopbackUrl(url: string): boolean {
+  return LOOPBACK_HOSTS.has(URL.parse(url)?.hostname ?? "");
 }
 
 function requireOwnHost({ hostname }: URL, setting: string, host: SiteHost, service: SiteService): void {

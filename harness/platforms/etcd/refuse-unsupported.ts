@@ -1,7 +1,7 @@
 /** Rejects the settings of a site's members that a drill does not support, before anything starts. */
 import { posix } from "node:path";
 import type { Site } from "../../platform-api.ts";
-import { refusal, type EtcdMember } from "./member.ts";
+import { isLoopbackUrl, refusal, type EtcdMember } from "./member.ts";
 
 const NO_DISCOVERY = "the drill has no discovery service";
 const NO_REVOCATION = "the drill's CA has no revocation list";
@@ -34,6 +34,7 @@ const SYSTEM_FOLDERS = /^\/(?:bin|dev|lib\w*|proc|run|sbin|sys|tmp|usr|var\/run)
 export function refuseUnsupported(members: readonly EtcdMember[], site: Site): void {
   for (const member of members) {
     const [problem] = [
+      ...loopbackProblems(member, members),
       ...settingProblems(member),
       ...unitProblems(member, site),
       ...programProblems(member),
@@ -41,6 +42,21 @@ export function refuseUnsupported(members: readonly EtcdMember[], site: Site): v
       ...differences(member, members),
     ];
     if (problem !== undefined) throw refusal(member.service, problem);
+  }
+}
+
+function* loopbackProblems({ client, peer, peerUrls }: EtcdMember, members: readonly EtcdMember[]): Generator<string> {
+  if (!client.isRemote) {
+    const problem = "etcd listens only on loopback, which a drill does not support: it connects from another machine";
+    yield `${problem}. Add the host's address to listen-client-urls.`;
+  }
+
+  const hasPeers = members.filter(({ host }) => !host.isSpare).length > 1;
+  if (hasPeers && !peer.isRemote) {
+    yield "etcd listens for peers only on loopback, where the other members cannot reach it. Add the host's address to listen-peer-urls.";
+  }
+  if (hasPeers && peerUrls.some(isLoopbackUrl)) {
+    yield "etcd tells the other members to reach it on loopback. Put the host's address into initial-advertise-peer-urls.";
   }
 }
 
@@ -60,9 +76,6 @@ function* settingProblems({ client, peer, service: { settings } }: EtcdMember): 
 
 function* unitProblems({ host, service: { directives, name } }: EtcdMember, site: Site): Generator<string> {
   if (name.includes("@")) yield `a drill cannot run the template ${name}.service. Give the unit a plain name.`;
-  if (directives["WantedBy"] === undefined) {
-    yield `${name}.service has no WantedBy=, so etcd would not start after the reboot at the end of the drill.`;
-  }
 
   for (const { key, reason, value } of UNSUPPORTED_DIRECTIVES) {
     const given = directives[key]?.at(-1);

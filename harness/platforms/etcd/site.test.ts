@@ -73,6 +73,22 @@ test("accepts a unit that requires one of its host's mounts", () => {
   expect(() => platformWith({ lines: "[Unit]\nRequires=srv-kv.mount", fields: "mounts: [/srv/kv]" })).not.toThrow();
 });
 
+test("accepts a unit without WantedBy=", () => {
+  expect(() => platformWith({ lines: "[Install]\nWantedBy=" })).not.toThrow();
+});
+
+test.for([
+  { args: "", port: 2380 },
+  { args: "--listen-peer-urls http://127.0.0.1:7001 --initial-advertise-peer-urls http://127.0.0.1:7001", port: 7001 },
+])("accepts a single member whose peer port $port is on loopback", ({ args, port }) => {
+  const folder = writeFiles({
+    "site.yaml": "hosts: { solo: }",
+    [`hosts/solo${UNIT}`]: `[Service]\nExecStart=/usr/bin/etcd --listen-client-urls http://0.0.0.0:4001 ${args}\n`,
+  });
+
+  expect(etcd({ site: loadSite(".", folder) }).member.ports).toEqual({ client: 4001, peer: port });
+});
+
 test.for<readonly [Variation, string]>([
   [{ args: "--discovery-srv example.com" }, `${UNIT}:4: a drill cannot run etcd with discovery-srv`],
   [{ args: "--wal-dir /fast", fields: "mounts: [/fast]" }, "cannot create its WAL directly on a mount point"],
@@ -93,7 +109,8 @@ test.for<readonly [Variation, string]>([
   [{ args: "--snapshot-count 9", flags: ["--snapshot-count=5"] }, "cannot replace --snapshot-count"],
   [{ lines: "Type=forking" }, "Type=forking"],
   [{ lines: "[Unit]\nRequires=network-online.target data.mount" }, "names data.mount, which the site lacks"],
-  [{ lines: "[Install]\nWantedBy=" }, "has no WantedBy="],
+  [{ args: "--listen-peer-urls http://127.0.0.1:7001" }, "listens for peers only on loopback"],
+  [{ args: "--initial-advertise-peer-urls http://localhost:7001" }, "to reach it on loopback"],
   [{ files: { "hosts/a/usr/bin/etcd": "#!/bin/sh\n" } }, "the drill puts its own etcd at /usr/bin/etcd"],
   [{ files: { [`hosts/a${UNIT}`]: "", [`hosts/b${UNIT}`]: "" } }, "no member's unit starts a program named etcd"],
   [{ members: 3 }, "has only 2"],

@@ -98,8 +98,7 @@ function* checkCommands(code: Code, script: Script | undefined, part: RunbookPar
   for (const snippet of snippetsOf(code, part)) {
     for (const found of checkSnippet(snippet, earlier, surroundings)) {
       const fix = FIXES[found.rule];
-      const isLeftToRun =
-        found.severity === "warning" || mayRunAnyway(found, code, script, surroundings);
+      const isLeftToRun = found.severity === "warning" || mayRunAnyway(found, code, script, surroundings);
       yield isLeftToRun || fix === undefined ? { ...found, severity: "warning", fix: undefined } : { ...found, fix };
     }
     earlier.push(snippet);

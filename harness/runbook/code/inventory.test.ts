@@ -2,18 +2,18 @@ import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { findMissingInventoryEntry } from "../dependencies/inventory-hint.ts";
 import type { RunEnv } from "../plan/values.ts";
 import { playbook, type PlaybookOptions } from "./api.ts";
-import { checkPlaybook, findMissingInventoryEntry } from "./check-playbook.ts";
+import { checkPlaybook } from "./check-playbook.ts";
 import { loadCode, type Code } from "./code.ts";
 
 const ENV: RunEnv = { nodes: ["n1"], members: ["n1"], roles: { preparation: [], recovery: [] } };
 const INI = "[kv]\nn1 rack=a\n";
 const YAML = "kv:\n  hosts:\n    n1: { rack: a }\n";
 const PLAY = `- hosts: kv
-  vars: { peers: voters }
   tasks:
-    - command: ls {{ rack }} {{ groups[peers] }}
+    - command: ls {{ rack }} {{ groups['voters'] }}
       when: groups.clients
       register: listing
 `;

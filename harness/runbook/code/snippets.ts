@@ -1,6 +1,6 @@
 /** Converts the commands of a script or a playbook into snippets, which are the command checker's input. */
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { shellQuote } from "../../core/index.ts";
 import type { RunbookPart } from "../../ledger/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
@@ -10,7 +10,7 @@ import { readScript } from "./check-script.ts";
 import type { Code } from "./code.ts";
 import { partsOf } from "./folder.ts";
 import { maskTemplates } from "./jinja.ts";
-import { fieldsOf, isShellScript, textOf, type OutlineItem } from "./outline.ts";
+import { fieldsOf, interpreterOf, isShellScript, textOf, type OutlineItem } from "./outline.ts";
 import { allItemsOf, fileOf, hasTooManyItems, type LocatedItem } from "./playbook-tasks.ts";
 
 const SERVICE_MODULES = new Set(["service", "systemd", "systemd_service"]);
@@ -35,7 +35,16 @@ export function hiddenSnippetsOf(code: Code, part: RunbookPart): readonly Snippe
   const text = isShellScript(code) ? readScript(code).sourced.join("\n") : "";
 
   const calls = callsIn({ text, line: 1 }).map((call) => ({ ...call, isReached: false }));
-  return [{ file, part, form: "code", machine: undefined, isOpaque: isUnread || "PATH" in env, text, calls }];
+  const isOpaque = isUnread || "PATH" in env;
+  const hidden: Snippet = { file, part, form: "code", machine: undefined, isOpaque, text, calls };
+  return form === "script" && isUnread ? [interpreterSnippetOf(code, part), hidden] : [hidden];
+}
+
+/** A script in another language needs at least its interpreter. */
+function interpreterSnippetOf(code: Code, part: RunbookPart): Snippet {
+  const { file, on: machine = WORKSTATION_ROLE } = code;
+  const text = `${quote(posix.basename(interpreterOf(code).program))} script`;
+  return { file, part, form: "code", machine, text, calls: callsIn({ text, line: 1 }) };
 }
 
 function snippetsOfPlaybook(code: Code, part: RunbookPart): readonly Snippet[] {
@@ -106,7 +115,9 @@ function quote(template: string): string {
   return /^[\w./-]+$/.test(template) ? template : shellQuote(maskTemplates(template));
 }
 
-function machineOf({ hosts = "" }: OutlineItem, code: Code): string | undefined {
+function machineOf({ fields, hosts = "" }: OutlineItem, code: Code): string | undefined {
+  if ("run_once" in fields) return undefined;
+
   const machines = new Map(Object.entries({ localhost: WORKSTATION_ROLE, ...code.groups, ...code.hosts }));
   return machines.get(hosts);
 }

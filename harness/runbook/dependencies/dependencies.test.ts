@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
 import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { etcd } from "../../index.ts";
+import { inventoryOf } from "../../sandbox/cluster/index.ts";
+import type { Code } from "../code/code.ts";
+import { hiddenSnippetsOf } from "../code/snippets.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { callsIn } from "../commands/list-calls.ts";
 import { resolvePlan } from "../index.ts";
@@ -22,6 +26,7 @@ function certainDependenciesOf(text: string, env: RunEnv = ENV): readonly string
 test.for([
   ["sudo tool --now", "program tool"],
   ["bin/tool", "program bin/tool"],
+  ["command -v tool || exit 1\ntool", "program tool"],
   ["ssh -o BatchMode=yes ops@kv-1 sync", "host kv-1"],
   ["rsync -a /a kv-1.example.com:/a", "host kv-1.example.com"],
   ['for host in kv-1 kv-2; do scp /a "$host":/a; done', "host kv-2"],
@@ -55,6 +60,9 @@ test.for([
   ["tool || true", "tool"],
   ["! ssh kv-1 true", "kv-1"],
   ["{ systemctl stop kv; } || true", "kv.service"],
+  ["systemctl is-active agent && tool\nsync", "tool"],
+  ["notify() { command -v tool || return 0; tool; }\nnotify", "tool"],
+  ["if ! id kv; then exit 0; fi\nchown kv /a", "kv"],
   // A failure that nothing looks at.
   ["systemctl stop kv\nsync", "kv.service"],
   ["set -e\nssh n1 'systemctl stop kv; sync'", "kv.service"],
@@ -87,6 +95,20 @@ test.for([
   ['for file in a b; do ssh n1 ls "$file"; done', "a"],
 ])("leaves to the run whether %j needs %s", ([script = "", name]) => {
   expect(certainDependenciesOf(script).map((dependency) => dependency.split(" ")[1])).not.toContain(name);
+});
+
+test("needs a program that only a stubbed installer would provide", () => {
+  const inventory = { ...inventoryOf(etcd()), stubs: ["apt-get"] };
+
+  expect(certainDependenciesOf("apt-get install -y tools\ntool", { ...ENV, inventory })).toEqual(["program tool"]);
+});
+
+test("needs the interpreter of a script in another language", () => {
+  const code = { form: "script", file: "r.rb", text: "#!/usr/bin/env ruby\n", on: "each member" } as Code;
+
+  const dependencies = listDependencies(hiddenSnippetsOf(code, "recovery"), ENV, {});
+
+  expect(dependencies).toMatchObject([{ name: "ruby", machine: "n1", isCertain: true }]);
 });
 
 test("needs nothing for a login to the outside, if that is allowed", () => {

@@ -6,7 +6,9 @@ export interface Dependency {
   /** A unit has its suffix, as in `etcd.service`. A URL has only its scheme, host and port. */
   readonly name: string;
   /** Set if the command authenticates with this file. It may hold a private key, so a site must generate its own. */
-  readonly credential?: "kubeconfig" | "ssh" | "tls";
+  readonly credential?: "ca" | "certificate" | "key" | "kubeconfig" | "ssh";
+  /** For a program: whose PATH is searched. Undefined if that may also be the PATH of a login shell. */
+  readonly searchPath?: "shell" | "sudo" | undefined;
 }
 
 /** A need of one line of a runbook. */
@@ -18,6 +20,8 @@ export interface LocatedDependency extends Dependency {
   readonly form: "markdown" | "code";
   /** The machine or role on which the command runs. Undefined if only a run can tell. */
   readonly machine: string | undefined;
+  /** Whether another command or a file gets the output of the command, or gives it its input. */
+  readonly isOutputUsed: boolean;
   /** Whether an earlier command may make it. */
   readonly mayBeProvided: boolean;
   /** Whether the runbook cannot do without it: the command must run and succeed, and no earlier one may provide it. */
@@ -25,6 +29,11 @@ export interface LocatedDependency extends Dependency {
 }
 
 const UNIT_SUFFIX = /\.(?:service|timer|socket|target|path|mount|automount|swap|slice|scope|device)$/;
+
+/** Whether its name is a path, and not something that a machine looks up. */
+export function isPath({ kind, name }: Dependency): boolean {
+  return kind === "file" || (kind === "program" && name.includes("/"));
+}
 
 /** Completes a unit's name as systemctl does. */
 export function unitDependency(name: string): Dependency {

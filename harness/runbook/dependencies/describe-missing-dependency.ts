@@ -1,8 +1,9 @@
 /** Describes a missing dependency. Either the site or the runbook may be wrong, so it gives a fix for each. */
+import { posix } from "node:path";
 import type { Inventory } from "../../sandbox/cluster/index.ts";
-import type { Diagnostic } from "../../core/index.ts";
 import type { DependencyKind } from "../../ledger/index.ts";
-import type { Dependency, LocatedDependency } from "./dependency.ts";
+import { STATED_PROGRAMS } from "../../sandbox/site/index.ts";
+import { isPath, type Dependency, type LocatedDependency } from "./dependency.ts";
 import { adviceToListPackage, canBePackaged } from "./packages.ts";
 
 type Answers = Readonly<Record<DependencyKind, string>>;
@@ -16,14 +17,18 @@ const IN_SITE: Answers = {
   url: 'list it under "stubs"',
 };
 
+const GENERATE_CERTIFICATE = 'generate a test one with "certificates" (on kind, in "setup")';
+
 const FOR_CREDENTIAL: Readonly<Record<NonNullable<Dependency["credential"]>, string>> = {
-  tls: 'generate a test one with "certificates" (on kind, in "setup")',
+  ca: GENERATE_CERTIFICATE,
+  certificate: GENERATE_CERTIFICATE,
+  key: GENERATE_CERTIFICATE,
   ssh: 'list its path in a user\'s "keys" under "users", which gives the workstation a test key',
   kubeconfig: 'create a test one in "setup"',
 };
 
 const IN_PLATFORM: Answers = {
-  program: 'add it to "programs", or to "commands" if "setup" installs it',
+  program: 'add it to "programs", or install it in "setup"',
   host: "give a machine that name",
   user: 'add it in "setup"',
   unit: 'install it in "setup"',
@@ -43,12 +48,37 @@ const IN_PLAN: Answers = {
   url: REPLACE_COMMAND,
 };
 
+/** What the machines have answered about a program that another machine has, or that is in another directory. */
+interface Whereabouts {
+  /** The names of the hosts that lack it, as one phrase. */
+  readonly hosts: string;
+  /** The path at which they have a program of that name. */
+  readonly foundAt: string | undefined;
+}
+
+/** Says what is missing, and how to correct the site or the runbook. */
 export function describeMissingDependency(
   dependency: Dependency & Pick<LocatedDependency, "form">,
   inventory: Pick<Inventory, "origin" | "packagesOn">,
-): Required<Pick<Diagnostic, "fix" | "message">> {
+  whereabouts?: Whereabouts,
+): { readonly message: string; readonly fix: string } {
   const fix = `If it exists in production, ${describeHowToAdd(dependency, inventory)}. Otherwise, ${staleReading(dependency)}.`;
-  return { message: messageOf(dependency), fix };
+  if (whereabouts === undefined) return { message: messageOf(dependency), fix };
+
+  const { foundAt, hosts } = whereabouts;
+  const { name, searchPath } = dependency;
+  if (foundAt === undefined) return { message: `Other machines have the program "${name}", but not ${hosts}.`, fix };
+  if (isPath(dependency)) return { message: `There is no ${name} on ${hosts}, but there is ${foundAt}.`, fix };
+
+  const searcher = searchPath === "sudo" ? "sudo" : "the runbook's shell";
+  const howToFind =
+    searchPath === "sudo" || inventory.origin === "platform"
+      ? 'link it into /usr/local/bin in "setup"'
+      : `add ${posix.dirname(foundAt)} to "PATH" under the site's "variables"`;
+  return {
+    message: `"${name}" is at ${foundAt} on ${hosts}, which is not on the PATH of ${searcher}.`,
+    fix: `If it is on that PATH in production, ${howToFind}. Otherwise, write the full path in the runbook.`,
+  };
 }
 
 function messageOf({ kind, name }: Dependency): string {
@@ -96,10 +126,13 @@ function answerInSite({ credential, kind, name }: Dependency, host: string | und
 /** A command such as `cp` does not show what a file is for. */
 function credentialByName(path: string): Dependency["credential"] {
   if (/\/id_\w+$|\/\.ssh\/.*(?:key|pem)$/.test(path)) return "ssh";
-  return /\.(?:crt|key|pem)$/.test(path) ? "tls" : undefined;
+  return /\.(?:crt|key|pem)$/.test(path) ? "certificate" : undefined;
 }
 
 function answerForProgram(name: string, inventory: Pick<Inventory, "packagesOn">): string {
+  const isToolOfEtcd = STATED_PROGRAMS.some((program) => program === posix.basename(name));
+  if (isToolOfEtcd && inventory.packagesOn === "all") return 'list its path under the host\'s "programs"';
+
   // A script with a path is a file. Only the workstation has those that git tracks.
   const answer = name.includes("/") ? IN_SITE.file : IN_SITE.program;
   return canBePackaged(name) ? `${adviceToListPackage(inventory)}, ${answer}` : answer;

@@ -1,29 +1,39 @@
-/** Lists a runbook's dependencies, and whether each is certainly needed. Both `read` and the drill use this list. */
+/** Lists a runbook's dependencies, and whether each is certainly needed. The survey and `capture` use this list. */
 import { posix } from "node:path";
 import type { RuleContext } from "../check/rule.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { isInteractive } from "../check/terminal.ts";
 import { DEFAULT_REPOSITORY_PATH } from "../code/code.ts";
+import { wordsOf } from "../commands/calls.ts";
 import { isFailureIgnored, mayFail } from "../commands/failure.ts";
 import { functionsIn, lookedUpBy } from "../commands/flow.ts";
-import { programOf, type ProgramCall } from "../commands/list-calls.ts";
-import type { RunEnv } from "../plan/values.ts";
+import { programOf, redirectedFilesOf, type ProgramCall } from "../commands/list-calls.ts";
+import { expandMachineNames, type RunEnv } from "../plan/values.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { hostOfUrl, type Dependency, type LocatedDependency } from "./dependency.ts";
+import { isGuarded } from "./guards.ts";
 import { dependenciesOfCall, type CallDependency } from "./of-call.ts";
 import { mayProvide, setsPath } from "./providers.ts";
 
 type DependencyContext = Pick<RuleContext, "env" | "hosts" | "snippet" | "snippets">;
 
-/** @param hosts further names and addresses, each with its machine. */
+/**
+ * Lists a dependency once for each machine or role that needs it.
+ * @param hosts further names and addresses, each with its machine.
+ */
 export function listDependencies(
   allSnippets: readonly Snippet[],
   env: RunEnv,
   hosts: RuleContext["hosts"],
 ): readonly LocatedDependency[] {
-  return allSnippets.flatMap((snippet, index) => {
+  const dependencies = allSnippets.flatMap((snippet, index) => {
     const context = { env, hosts, snippet, snippets: allSnippets.slice(0, index + 1) };
     return snippet.calls.filter(({ isReached }) => isReached).flatMap((call) => dependenciesAt(call, context));
+  });
+
+  return dependencies.flatMap((dependency) => {
+    if (dependency.machine === undefined) return dependency;
+    return expandMachineNames(dependency.machine, env).map((machine) => ({ ...dependency, machine }));
   });
 }
 
@@ -45,17 +55,44 @@ export function dependenciesAt(
       kind: dependency.kind,
       name: dependency.name,
       ...(dependency.credential && { credential: dependency.credential }),
+      searchPath: searchPathOf(call, context),
       ...location,
+      isOutputUsed: isOutputUsed(call),
       mayBeProvided,
       isCertain: !mayBeProvided && isRequired(dependency, call, context),
     };
   });
 }
 
+/** `ssh`, `sudo -i` and a script may start a login shell, which has a PATH of its own. */
+function searchPathOf(call: ProgramCall, { env, snippet }: DependencyContext): Dependency["searchPath"] {
+  const [first, second] = call.node.type === "Command" ? wordsOf(call.node) : [];
+  const [program] = call.words;
+  // A platform of its own may have a sudo of its own.
+  if (first === "sudo" && second === program && env.inventory?.origin === "site") return "sudo";
+
+  const isInOtherShell = snippet.machine === undefined || call.parents.some(({ type }) => type === "Command");
+  return snippet.form === "markdown" && !isInOtherShell && first === program ? "shell" : undefined;
+}
+
+function isOutputUsed(call: ProgramCall): boolean {
+  const isConnected = call.parents.some((parent) =>
+    parent.type === "Pipeline"
+      ? parent.commands.length > 1
+      : ["CommandExpansion", "ProcessSubstitution"].includes(parent.type),
+  );
+  // The target of `2>&1` is a number.
+  return isConnected || redirectedFilesOf(call).some((target) => !/^(?:\d|\/dev\/null)$/.test(target));
+}
+
+function isStub(call: ProgramCall, env: RunEnv): boolean {
+  return env.inventory?.stubs.some((stub) => stub === programOf(call) || stub === call.words[0]) === true;
+}
+
 /** A function or a stub does not do what its name says. */
 function runsOtherCode(call: ProgramCall, { env, snippets }: DependencyContext): boolean {
   const [program = ""] = call.words;
-  if (call.isFunction || env.inventory?.stubs.includes(programOf(call)) === true) return true;
+  if (call.isFunction || isStub(call, env)) return true;
   return program !== "" && snippets.some(({ text }) => text.includes(program) && functionsIn(text).has(program));
 }
 
@@ -70,8 +107,7 @@ function isMet(
     return Object.hasOwn(hosts, host) || (env.allowOutside === true && host.includes("."));
   }
 
-  const isPlacedBySite = env.inventory?.statedPrograms.values().some((programs) => programs?.[name] !== undefined);
-  if (snippet.isSnapshot === true && isPlacedBySite === true) return true;
+  if (name === "etcdctl" && bringsEtcdctl(snippet, env)) return true;
 
   const isRelative = !posix.isAbsolute(name) && (kind === "file" || name.includes("/"));
   if (isRelative) return snippet.hasFile?.(posix.normalize(name)) === true;
@@ -87,12 +123,19 @@ function isMet(
   return kind === "program" && !call.isCertain && snippets.some(({ calls }) => calls.some(isLookedUp));
 }
 
+/** Drillbook's own snapshot finds etcdctl wherever the site has put it. */
+function bringsEtcdctl({ isSnapshot }: Snippet, { inventory }: RunEnv): boolean {
+  return isSnapshot === true && inventory?.origin === "site";
+}
+
 /** Whether the call must run, and cannot do without it. */
 function isRequired(dependency: CallDependency, call: ProgramCall, context: DependencyContext): boolean {
   const { snippet } = context;
   if (!call.isCertain || snippet.mayFail === true || mayFail(call) || mayLeaveDrill(dependency, call, context)) {
     return false;
   }
+
+  if (isGuarded(dependency, call, snippet)) return false;
 
   return dependency.isOftenOptional !== true || !isFailureIgnored(call, snippet.calls, snippet.form === "markdown");
 }
@@ -105,8 +148,13 @@ function mayLeaveDrill({ kind }: Dependency, call: ProgramCall, context: Depende
   return kind === "host" || kind === "user" || (call.host !== undefined && machineOf(call, context) === undefined);
 }
 
-function hasProvider(dependency: Dependency, call: ProgramCall, { snippet, snippets }: DependencyContext): boolean {
+function hasProvider(
+  dependency: Dependency,
+  call: ProgramCall,
+  { env, snippet, snippets }: DependencyContext,
+): boolean {
   const isName = dependency.kind === "host" || dependency.kind === "url";
+  const hasEffect = (earlier: ProgramCall): boolean => !isStub(earlier, env) || redirectedFilesOf(earlier).length > 0;
 
   return snippets.some((other) => {
     if (other.isOpaque === true && !isName) return true;
@@ -114,7 +162,7 @@ function hasProvider(dependency: Dependency, call: ProgramCall, { snippet, snipp
     // In `PATH=/opt/bin tool`, the call provides for itself.
     const earlierCalls = other === snippet ? other.calls.slice(0, other.calls.indexOf(call)) : other.calls;
     const setsOwnPath = other === snippet && dependency.kind === "program" && setsPath(call);
-    return setsOwnPath || earlierCalls.some((earlier) => mayProvide(earlier, other, dependency));
+    return setsOwnPath || earlierCalls.filter(hasEffect).some((earlier) => mayProvide(earlier, other, dependency));
   });
 }
 

@@ -144,7 +144,9 @@ function unitsOf(call: ProgramCall): Words {
   return UNIT_ACTIONS.has(action) ? units.filter((unit) => /^[a-z][\w@.-]*$/i.test(unit) && isFromFile(unit)) : [];
 }
 
-const CERTIFICATE_OPTIONS = ["--cacert", "--cert", "--key"];
+/** Each is an option of etcdctl and curl. etcdctl also reads it from a variable such as `ETCDCTL_CACERT`. */
+const CREDENTIAL_BY_OPTION = { cacert: "ca", cert: "certificate", key: "key" } as const;
+const CERTIFICATE_OPTIONS = Object.keys(CREDENTIAL_BY_OPTION).map((option) => `--${option}`);
 
 /** The options whose value is a file that the program reads. */
 const FILE_OPTIONS: Readonly<Record<string, Words>> = {
@@ -187,8 +189,11 @@ function credentialOf(path: string, call: ProgramCall): Pick<Dependency, "creden
 
   if (isAmong(valuesOf(["--kubeconfig"], call.words))) return { credential: "kubeconfig" };
 
-  const tlsFiles = [...valuesOf(CERTIFICATE_OPTIONS, call.words), ...certificateVariablesOf(call)];
-  return isAmong(tlsFiles) ? { credential: "tls" } : {};
+  for (const [option, credential] of Object.entries(CREDENTIAL_BY_OPTION)) {
+    const paths = [...valuesOf([`--${option}`], call.words), ...certificateVariablesOf(call, [option])];
+    if (isAmong(paths)) return { credential };
+  }
+  return {};
 }
 
 /** The private keys with which ssh or scp logs in. */
@@ -199,11 +204,12 @@ export function sshKeysOf(call: ProgramCall): Words {
   return valuesOf(["-i"], options);
 }
 
-function certificateVariablesOf(call: ProgramCall): Words {
+function certificateVariablesOf(call: ProgramCall, options: Words = Object.keys(CREDENTIAL_BY_OPTION)): Words {
   if (!["export", "etcdctl", undefined].includes(call.words[0])) return [];
 
   const assignments = assignmentsOf(call).map((text) => text.replaceAll(/["']/g, ""));
-  return valuesOf(["ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"], assignments);
+  const variables = options.map((option) => `ETCDCTL_${option.toUpperCase()}`);
+  return valuesOf(variables, assignments);
 }
 
 /** The operands that must exist. Those of `rm -f` or `mkdir` need not. */

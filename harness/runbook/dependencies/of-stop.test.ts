@@ -5,7 +5,11 @@ import { dependenciesAtStop } from "./of-stop.ts";
 
 test.for([
   ["sed -i s/a/b/ /srv/unit", "", ["/srv/unit"]],
-  ["tool --in=/srv/a --out /srv/b", "cannot read /srv/a", ["/srv/a"]],
+  ["tool --in=/srv/a /opt/b/*.conf </home/c >/tmp/log", "", ["/srv/a", "/opt/b", "/home/c"]],
+  ["SETTINGS=/srv/a /opt/tool", "", ["/opt/tool", "/srv/a"]],
+  ["cp /srv/a /srv/b", "", ["/srv/a"]],
+  ["rm -f /srv/a", "", []],
+  ["rm /srv/a", "rm: cannot remove '/srv/a'", ["/srv/a"]],
   ["ssh -i /root/deploy ops@n2 cat /srv/a", "", ["ops", "/root/deploy", "n2:/srv/a"]],
   ['cat "$folder/a"', "", []],
   ["etcdctl get /registry/pods", "", []],

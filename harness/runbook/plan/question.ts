@@ -369,8 +369,7 @@ type Wordings = typeof WORDINGS;
 type DetailsOf<Rule extends keyof Wordings> = Parameters<Wordings[Rule]["message"]>[0];
 
 /** A diagnostic about a Markdown runbook, with the way in which its plan answers it. */
-export interface Question
-  extends Diagnostic<keyof Wordings | CommandRule>, QuestionLocation {
+export interface Question extends Diagnostic<keyof Wordings | CommandRule>, QuestionLocation {
   readonly topic: Topic;
 }
 

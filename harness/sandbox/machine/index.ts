@@ -20,6 +20,7 @@ export {
 } from "./capabilities.ts";
 export { readProc } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";
+export { SYSTEM_PATH } from "./process/paths.ts";
 export { processState } from "./process/process-state.ts";
 export {
   openProcessSubstrate,
@@ -29,7 +30,7 @@ export {
   type SubstrateOpenOptions,
   type HostSetup,
 } from "./kinds.ts";
-export { isolationCommand, mayHostMachines, type WorkerIsolation } from "./process/isolation.ts";
+export { isolationCommand, type WorkerIsolation } from "./process/isolation.ts";
 export { bootTestMachine } from "./process/try-machine.ts";
 export { serviceCgroupSuffix } from "./namespaces/group.ts";
 export { atNormalPriority, raiseHarnessPriority, inNewSession } from "./process/own-session.ts";

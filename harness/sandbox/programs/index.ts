@@ -36,7 +36,6 @@ export { PROXY_VARIABLES } from "./proxy.ts";
 export { ANSIBLE_PROGRAM, resolveProgramsWithPackages, type AnsibleRequirements } from "./ansible-packages.ts";
 export {
   ensurePackageLayer,
-  isInRunnerImage,
   requireLocalPackages,
   requirePackagesOfImage,
   surveyLocalPackages,

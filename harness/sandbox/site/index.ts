@@ -4,7 +4,7 @@ export { captureScript } from "./capture/ask-host.ts";
 export { captureSite, type Capture } from "./capture/capture-site.ts";
 export { hostsWith, type SurveyedHost } from "./capture/lookup.ts";
 export { loadSite } from "./load-site.ts";
-export { isOnDefaultPath } from "./schema.ts";
+export { isOnDefaultPath, isPackageName, STATED_PROGRAMS } from "./schema.ts";
 export { findService, type SiteService } from "./service.ts";
 export type * from "./site.ts";
 export { baseNameOf, parseStub, stubProblem } from "./stubs.ts";

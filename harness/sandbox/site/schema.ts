@@ -164,6 +164,11 @@ export function isAlias(word: string): boolean {
   return alias.safeParse(word).success;
 }
 
+/** Whether `packages` may list this name. */
+export function isPackageName(word: string): boolean {
+  return packageName.safeParse(word).success;
+}
+
 /** Whether a host may list this directory under `mounts`. */
 export function isMountPoint(path: string): boolean {
   return mountPoint.safeParse(path).success;

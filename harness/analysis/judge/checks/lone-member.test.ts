@@ -30,6 +30,20 @@ test.for([
   expect(findingOf(ledger, "membership-as-promised").notes ?? []).toHaveLength(noteCount);
 });
 
+test("advises no restore if the member was on loopback before the fault", async () => {
+  const recorded = await readRecording("default-peer-url-alone");
+  const { peerUrl } = entriesOf(recorded, "node")[0] as EntryOf<"node">;
+  const ledger = mapEntries(
+    recorded,
+    "cluster-probe",
+    (probe) => JSON.parse(JSON.stringify(probe).replaceAll(peerUrl, DEFAULT_PEER_URL)) as typeof probe,
+  );
+
+  const { notes = [], outcome } = findingOf(ledger, "membership-as-promised");
+
+  expect({ notes, outcome }).toEqual({ notes: [], outcome: "passed" });
+});
+
 test("objects to the site's address once the node has moved", async () => {
   const ledger = await restoredAt(SITE_URL);
   const { address, atMs, clientUrl, node, peerUrl } = entriesOf(ledger, "node")[0] as EntryOf<"node">;

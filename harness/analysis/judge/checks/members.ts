@@ -64,7 +64,7 @@ export const MEMBER_CHECKS = {
       if (silentNodes.length === 0 && loopbackUrl !== undefined) {
         return {
           ...passed("The cluster's only member lists no other members."),
-          notes: [describeLoopback(loopbackUrl)],
+          notes: wasListedBeforeFault(loopbackUrl, evidence) ? [] : [describeLoopback(loopbackUrl)],
         };
       }
       if (silentNodes.length === 0) return passed(`Every member lists ${voters} voters with their nodes' addresses.`);
@@ -311,6 +311,12 @@ function passIfReported(evidence: Evidence, field: keyof MemberStatus, summary: 
 function toleratedUrlOf({ members }: MemberStatus, evidence: Evidence): string | undefined {
   const peerUrl = members?.length === 1 ? members[0]?.peerUrls.join(" ") : undefined;
   return peerUrl !== undefined && suitsLoneMember(evidence, peerUrl) ? peerUrl : undefined;
+}
+
+/** The site's own settings may put a single member on loopback. No restore is to blame then. */
+function wasListedBeforeFault(peerUrl: string, evidence: Evidence): boolean {
+  const members = evidence.nodes.flatMap((node) => statusBeforeFault(evidence, node).members ?? []);
+  return members.some(({ peerUrls }) => peerUrls.includes(peerUrl));
 }
 
 function describeLoopback(peerUrl: string): string {

@@ -64,7 +64,8 @@ export function renderPage(ledger: Ledger, result: DrillResult, files: readonly 
   });
 }
 
-function renderBanner(ledger: Ledger, { explanation, headline, objectives, result, verdict }: RunReport): Element {
+function renderBanner(ledger: Ledger, report: RunReport): Element {
+  const { explanation, headline, objectives, result, siteYaml, verdict } = report;
   const { commit, rerunCommand } = originOf(ledger, result);
   const startMinute = result.startedAt.slice(0, 16).replace("T", " ");
   const origin = [result.drillId, `seed ${result.seed}`, `${startMinute} UTC`];
@@ -73,6 +74,7 @@ function renderBanner(ledger: Ledger, { explanation, headline, objectives, resul
   return banner(result.outcome, verdict, headline, [
     h("p", [h("strong", "Scenario:"), ` ${result.title}`]),
     explanation.length === 0 ? null : h("p", explanation.join(" ")),
+    siteYaml.length === 0 ? null : h("pre.output", { tabIndex: 0 }, h("code", siteYaml.join("\n"))),
     h("ul.objectives", [...objectives, describeChecks(result)].map(renderObjective)),
     h("p.brand", origin.join(" · ")),
     rerunCommand === undefined ? null : h("p.brand", ["Repeat this run: ", h("code.copyable", rerunCommand)]),

@@ -77,16 +77,15 @@ function describeUser({ name, sudo }: SiteAdditions["users"][number], hosts: rea
   return `${description}. Every test machine gets this user, although it was not found on ${nameHosts(lacking)}.`;
 }
 
-function newCertificatesOf(
-  used: readonly ClientCertificate[],
-  { hosts, platform }: CapturedSite,
-): Certificates {
+function newCertificatesOf(used: readonly ClientCertificate[], { hosts, platform }: CapturedSite): Certificates {
   const listed = platform.site?.certificates ?? [];
   const added: Certificates = [];
 
   const isInSite = (path: string, host: SurveyedHost): boolean => {
     const entries = [...listed, ...added].filter((entry) => pathsOf(entry).includes(path));
-    return entries.length === 0 ? platform.files?.includes(path) === true : entries.some(({ on }) => on?.includes(host.name) ?? true);
+    return entries.length === 0
+      ? platform.files?.includes(path) === true
+      : entries.some(({ on }) => on?.includes(host.name) ?? true);
   };
   const isNew = (path: string, host: SurveyedHost): boolean =>
     host.resultOf({ kind: "file", name: path }) === "present" && !isInSite(path, host);

@@ -1,6 +1,6 @@
 /** Records what every machine must keep through a recovery: its units and jobs, its addresses, and who can read its secrets. */
 import { hasFeature } from "../../../sandbox/cluster/index.ts";
-import { commandFromFile, DrillError, unique } from "../../../core/index.ts";
+import { commandFromFile, unique } from "../../../core/index.ts";
 import type { Endpoint, EntryOf } from "../../../ledger/index.ts";
 import { runOn } from "../../../sandbox/machine/index.ts";
 import { WORKSTATION_ROLE } from "../../../runbook/index.ts";
@@ -64,10 +64,7 @@ async function recordMachines(
 
     const state = await readMachineState(ctx, node, { isMember, before: statesBefore.get(node.name) });
     ledger.record({ kind: "machine-state", atMs: run.clock.nowMs(), when, node: node.name, ...state });
-    if (when === "after") return;
-
-    statesBefore.set(node.name, state);
-    if (isMember && hasFeature(drill.platform, "services")) requireEnabled(node, state);
+    if (when === "before") statesBefore.set(node.name, state);
   };
 
   const { nodes } = withWorkers(cluster);
@@ -96,14 +93,6 @@ async function whyUnreadable(
     signal.throwIfAborted();
     return "no-answer";
   }
-}
-
-/** @throws DrillError `usage` if the member does not start at boot, since no runbook could pass then. */
-function requireEnabled({ name, process }: ClusterNode, { enabledUnits }: MachineState): void {
-  if (enabledUnits.includes(`${process}.service`)) return;
-
-  const problem = `${process} is not enabled on ${name}, and the drill ends with a reboot`;
-  throw new DrillError("usage", "setup", `${problem}. Add \`systemctl enable ${process}\` to the platform's setup`);
 }
 
 function recordComponents({ cluster, ledger, run }: ObserverContext, when: Moment): void {

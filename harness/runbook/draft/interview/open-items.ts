@@ -61,9 +61,7 @@ export function openItemsOf(context: MenuContext): readonly OpenItem[] {
 
 function problemsIn(questions: readonly Question[]): readonly string[] {
   const problems = questions.filter(({ rule }) => rule !== "unanswered-run" && rule !== "unanswered-on");
-  return unique(
-    problems.map((problem) => problem.message),
-  );
+  return unique(problems.map((problem) => problem.message));
 }
 
 function subjectOf(question: Question, context: MenuContext): Subject | undefined {

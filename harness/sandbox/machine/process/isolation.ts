@@ -48,12 +48,6 @@ export async function detectIsolation(): Promise<WorkerIsolation> {
   return isolation;
 }
 
-/** What can be told without trying. If this is false, machines can run only in Drillbook's image. */
-export function mayHostMachines(): boolean {
-  const isForbidden = process.getuid?.() !== 0 && isLimitedByAppArmor();
-  return process.platform === "linux" && !isForbidden && Object.keys(PACKAGE_BY_REQUIRED_COMMAND).every(isOnSystemPath);
-}
-
 function isLimitedByAppArmor(): boolean {
   const setting = tryOr(() => readFileSync(`/proc/sys/${APPARMOR_SETTING.replace(".", "/")}`, "utf8"), "");
   return setting.trim() === "1";

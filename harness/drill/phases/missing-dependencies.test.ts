@@ -1,0 +1,132 @@
+/** Surveys machines that answer from a list. missing-dependencies.slow.test.ts asks real ones. */
+import { expect, test, vi } from "vitest";
+import { parse } from "yaml";
+import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
+import { siteFiles } from "../../../fixtures/sites/site-files.ts";
+import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { judge } from "../../analysis/judge/index.ts";
+import { renderVerdict, runReport } from "../../analysis/report/index.ts";
+import { etcd } from "../../index.ts";
+import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
+import { listDependencies, listLiteralPaths, resolvePlan, type Runbook } from "../../runbook/index.ts";
+import { inventoryOf } from "../../sandbox/cluster/index.ts";
+import { loadSite } from "../../sandbox/site/index.ts";
+import { DependencyWatch } from "./missing-dependencies.ts";
+import { Survey, surveyMachines } from "./survey.ts";
+
+vi.mock(import("./survey.ts"), async (importOriginal) => ({ ...(await importOriginal()), surveyMachines: vi.fn() }));
+
+const COMMON = ["program sync", "program systemctl", "program cat", "program sudo"];
+const OFF_PATH = ["executable /srv/kv/bin/etcdctl"];
+
+interface Setting {
+  readonly on?: string;
+  /** What the member answers. The workstation has only `COMMON` and etcdctl. */
+  readonly answers?: readonly string[];
+  readonly changes?: readonly { readonly node: string; readonly path: string }[];
+}
+
+async function survey(commands: string, { answers = [], changes = [], on = "n1" }: Setting = {}) {
+  const platform = etcd({ site: loadSite("site", writeFiles(siteFiles({ members: 1 }))) });
+  const roles = { preparation: [], recovery: ["failed"] };
+  const env = { nodes: ["n1"], members: ["n1"], roles, inventory: inventoryOf(platform) };
+  const source = sourceOf(`~~~sh\nsync\n${commands}\n~~~\n`, { steps: [{ block: "sync", on }] });
+  const { snippets } = resolvePlan(source, env);
+  const runbook = { dependencies: listDependencies(snippets, env, {}), literalPaths: listLiteralPaths(snippets) };
+
+  vi.mocked(surveyMachines).mockResolvedValue(
+    new Map([
+      ["n1", new Survey([...COMMON, ...answers])],
+      ["workstation", new Survey([...COMMON, "program etcdctl"])],
+    ]),
+  );
+
+  const entries: LedgerEntry[] = [];
+  const machine = { commandPrefix: () => [], disk: { exists: () => false } };
+  const context = {
+    changeLog: { changes },
+    cluster: { nodes: [{ name: "n1", machine }], workstation: machine },
+    drill: { platform },
+    ledger: { record: (entry: LedgerEntry) => entries.push(entry) },
+    run: { clock: { nowMs: () => 1 } },
+    substrate: { engine: null },
+  };
+  const watch = new DependencyWatch(context as never, runbook as Partial<Runbook> as Runbook);
+  await watch.checkMachines().catch(() => undefined);
+
+  return { entries, watch };
+}
+
+function verdictOf(entries: readonly LedgerEntry[]): string {
+  const healthy = healthyLedger();
+  const ledger = { ...healthy, entries: [...entries, ...healthy.entries] };
+  return renderVerdict(runReport(ledger, judge(ledger)), { color: false, reportFile: null });
+}
+
+/** Reads the lines that are not indented, after the heading. */
+function siteYamlIn(verdict: string): unknown {
+  const lines = verdict.split("\n").filter((line) => /^\S/.test(line));
+  return parse(lines.slice(1).join("\n"));
+}
+
+test("lists each gap once, with one piece of site.yaml for all", async () => {
+  const { entries } = await survey(
+    `systemctl stop haproxy
+page-team start
+sudo -u deploy sync
+cat /etc/passwd | jq .
+etcdctl --cacert /pki/ca.pem --cert /pki/admin.pem --key /pki/admin-key.pem member list
+systemctl start haproxy
+page-team done`,
+    { answers: ["program etcdctl", "path /etc/passwd"] },
+  );
+
+  expect(entries).toHaveLength(7);
+  expect(siteYamlIn(verdictOf(entries))).toEqual({
+    stubs: ["haproxy.service", "page-team"],
+    users: { deploy: {} },
+    packages: ["jq"],
+    certificates: [{ ca: "/pki/ca.pem" }, { cert: "/pki/admin.pem", key: "/pki/admin-key.pem", usage: "client" }],
+  });
+});
+
+test.for(["n1", "failed", "each member"])("reports a program that is off the PATH on %s", async (on) => {
+  const { entries } = await survey("etcdctl version", { on, answers: [...OFF_PATH, "login-program etcdctl"] });
+  const verdict = verdictOf(entries);
+
+  expect(verdict).toMatch(/\/srv\/kv\/bin\/etcdctl on n1, which is not on the PATH/);
+  expect(verdict).not.toContain("package");
+  expect(siteYamlIn(verdict)).toEqual({ variables: { PATH: expect.stringMatching(/\/bin:\/srv\/kv\/bin$/) } });
+});
+
+test("accepts a program that only the login shell finds, if the command starts one", async () => {
+  const { entries } = await survey("bash -lc etcdctl", { answers: ["program bash", "login-program etcdctl"] });
+
+  expect(entries).toEqual([]);
+});
+
+test.for([
+  ["sudo etcdctl version", "not on the PATH of sudo"],
+  ["/usr/bin/etcdctl version", "but there is /srv/kv/bin/etcdctl"],
+  ["systemctl start etcd-backup", "add its file to a host"],
+])("gives advice and no entry for %j", async ([command = "", advice = ""]) => {
+  const { entries } = await survey(command, { answers: [...OFF_PATH, "program etcdctl"] });
+
+  expect(entries).toMatchObject([{ advice: expect.stringContaining(advice) }]);
+  expect(entries[0]).not.toHaveProperty("siteEntry");
+});
+
+test.for([
+  { when: "a file of that name has changed elsewhere", node: "n1", path: "/etc/kv/env", isNamed: true },
+  { when: "only another machine has had it", node: "n2", path: "/srv/copy/env", isNamed: true },
+  { when: "a step has made and removed it", node: "n1", path: "/srv/copy/env", isNamed: false },
+])("names a path after a stop if $when: $isNamed", async ({ isNamed, node, path }) => {
+  const command = "cat /srv/copy/env";
+  const { watch } = await survey(command, { changes: [{ node, path }] });
+  const step = { kind: "step", status: "ran", exitCode: 1, node: "n1", command, outputTail: "" } as StepEntry;
+
+  const { missing } = watch.withHint(step) as StepEntry;
+
+  expect((missing ?? "").includes("n1 never had /srv/copy/env")).toBe(isNamed);
+});
