@@ -1,24 +1,49 @@
-/** `npm run record-demo`: records the README's failure, fix and pass from two real drills. Needs termtosvg. */
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+/** `npm run record-demo`: records the README's init, failure, fix and pass from two real drills. Needs termtosvg and vim. */
+import { mkdirSync, mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, relative } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { execa } from "execa";
-import { CHOWN_LINE, createProject } from "../fixtures/debug/project.ts";
 import { DRILLBOOK, openTerminal } from "../fixtures/live/real-terminal.ts";
 
 const ROOT = dirname(import.meta.dirname);
-const SIZE = { columns: 120, rows: 34 };
-const RUN_COMMAND = "drillbook run restore --seed 1 --rate 30";
-const FIX_COMMAND = `sed -i '/--mark-compacted/a ${CHOWN_LINE.trim()}' restore.md`;
+const SIZE = { columns: 120, rows: 44 };
+const INIT_COMMAND = "drillbook init restore.md --platform etcd --fault quorum-loss --backup none --rto 2m --rpo 0s";
+const RUN_COMMAND = "drillbook run restore --rate 30";
+const CHOWN_LINE = "   chown -R etcd:etcd /var/lib/etcd\n";
+const FIX_COMMAND = `sed -i '/<own-peer-url>/a\\${CHOWN_LINE.trimEnd()}' restore.md`;
+const EDITOR = "vim -u NONE -i NONE -n -N";
+
+/** What replaces each `?` of the plan, from the top. */
+const ANSWERS = [
+  "survivor",
+  "replacement-1",
+  "replacement-2",
+  "$PEER_URL",
+  "survivor",
+  "survivor",
+  "each member",
+  "each member, parallel: machines",
+  "survivor, readOnly: true, retry: 2m",
+];
+const ESCAPE = "\u001b";
+
 const SECONDS_PER_FRAME = 0.5;
 const SECONDS_TO_READ = 8;
+const REDRAW_MS = 300;
 
 // Fail now, and not after the drills.
 await execa("termtosvg", ["--help"]);
 
-using project = createProject();
-project.edit("restore.md", CHOWN_LINE, "");
+using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-demo-"));
+const cwd = join(folder.path, "project");
+const stateDir = join(folder.path, "state");
 
-const binDir = join(project.stateDir, "bin");
+const runbook = readFileSync(join(ROOT, "harness/cli/init/templates/runbook.md"), "utf8");
+mkdirSync(cwd);
+writeFileSync(join(cwd, "restore.md"), runbook.replace(CHOWN_LINE, ""));
+
+const binDir = join(stateDir, "bin");
 mkdirSync(binDir, { recursive: true });
 symlinkSync(DRILLBOOK.at(-1) ?? "", join(binDir, "drillbook"));
 
@@ -29,32 +54,66 @@ let seconds = 0;
 const path = [binDir, dirname(process.execPath), process.env["PATH"]].join(":");
 await using terminal = openTerminal(["env", "-u", "NO_COLOR", "PS1=$ ", "HISTFILE=", "bash", "--norc"], {
   ...SIZE,
-  cwd: project.cwd,
-  env: { PATH: path, XDG_STATE_HOME: project.stateDir },
+  cwd,
+  env: { PATH: path, XDG_STATE_HOME: stateDir, VISUAL: EDITOR },
   onOutput: (text) => {
     // Only a new line takes time, which cuts out the waits.
     if (text.includes("\n")) seconds += SECONDS_PER_FRAME;
-    cast.push([seconds, "o", text]);
+    cast.push([seconds, "o", asInProject(text)]);
   },
 });
 
 await terminal.waitFor("$ ");
+terminal.type(`${INIT_COMMAND}\r`);
+await terminal.choose("defaults");
+await terminal.waitFor("Which version");
+terminal.type("\r");
+await terminal.waitFor("◇");
+await terminal.choose("3");
+
+await terminal.waitFor("to answer");
+seconds += SECONDS_TO_READ;
+await fillInPlan();
+
+await terminal.choose("yes");
+await terminal.waitFor("Run the drill now?");
+terminal.type("n");
+await terminal.waitFor("$ ");
+
 await enter(RUN_COMMAND, /FAILED[^]*help: .*chown/);
 seconds += SECONDS_TO_READ;
 await enter(FIX_COMMAND, /restore\.md/);
 seconds += SECONDS_TO_READ / 2;
 await enter(RUN_COMMAND, /PASSED/);
 
-if ([ROOT, dirname(project.cwd)].some((folder) => terminal.text().includes(folder))) {
+const recorded = JSON.stringify(cast);
+if ([ROOT, folder.path].some((directory) => recorded.includes(directory))) {
   throw new Error(`The recording shows a path of this computer:\n${terminal.text()}`);
 }
 
-const castFile = join(project.stateDir, "recording.cast");
+const castFile = join(stateDir, "recording.cast");
 writeFileSync(castFile, cast.map((line) => `${JSON.stringify(line)}\n`).join(""));
 
 // The template with a window frame shows bold green as dark grey.
 const flags = ["--template", "putty", "--loop-delay", String(SECONDS_TO_READ * 1000)];
 await execa("termtosvg", ["render", castFile, join(ROOT, "docs/recording.svg"), ...flags]);
+
+/** Shows the paths of the docs as in a project that has installed the package. */
+function asInProject(text: string): string {
+  return text.replaceAll(relative(cwd, ROOT), "node_modules/drillbook").replaceAll(ROOT, "node_modules/drillbook");
+}
+
+async function fillInPlan(): Promise<void> {
+  terminal.type(`/^runbook:\rovariables: [ETCDCTL_*]${ESCAPE}`);
+
+  for (const answer of ANSWERS) {
+    terminal.type(`/"?"\r3s${answer}${ESCAPE}`);
+    // The recording needs vim's redraw of each answer as a frame of its own.
+    await setTimeout(REDRAW_MS);
+    seconds += SECONDS_PER_FRAME * 2;
+  }
+  terminal.type(":wq\r");
+}
 
 async function enter(command: string, expected: RegExp): Promise<void> {
   terminal.type(`${command}\r`);

@@ -1,4 +1,4 @@
-/** Reads runbooks with their plans, and executes them. The code that drafts plans is exported by draft/index.ts. */
+/** Reads runbooks with their plans, and executes them. skeleton/ and lint/ have their own index. */
 export {
   defaultPlanPath,
   download,
@@ -11,11 +11,12 @@ export {
   type PinnedUrl,
   type RunbookSource,
 } from "./plan/plan-file.ts";
+export { changedStepsOf, type ChangedStep } from "./plan/changed-steps.ts";
 export { SAME_SHELL, type Plan } from "./plan/plan.ts";
 export { ask, locationIn, type Question } from "./plan/question.ts";
 export { resolvePlan } from "./plan/resolve.ts";
 export type { PlannedCommand } from "./plan/planned-command.ts";
-export { blocksOfSection, ignoredLinesOf, type RunbookText } from "./plan/skipped-text.ts";
+export { ignoredLinesOf, unskippedBlocks, type RunbookText } from "./plan/skipped-text.ts";
 export { withScriptInlined } from "./plan/step-script.ts";
 export { ETCDCTL_VARIABLES, earlyStartLinesOf, isInVariant, runbookFromPlan, takesBackup } from "./plan/steps.ts";
 export { mappedHostsOf } from "./plan/mapped-hosts.ts";
@@ -68,10 +69,10 @@ export type { NamedMachine, StartedStep, Target } from "./execute/execute-option
 export { callsIn } from "./commands/list-calls.ts";
 export { readRunbookCommands } from "./commands/read.ts";
 export { stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
-export { hostsOf, namesHost } from "./markdown/hosts.ts";
+export { copiesData, isLiteralPath } from "./commands/snapshots.ts";
 export { blocksOf } from "./markdown/markdown.ts";
-export { excerpt, isUnder, stripMarkup, type Block } from "./markdown/blocks.ts";
-export { anchorOf, sectionsOf, type Section } from "./markdown/sections.ts";
+export { excerpt, stripMarkup, type Block } from "./markdown/blocks.ts";
+export { anchorOf, isInSection, sectionsOf, type Section } from "./markdown/sections.ts";
 export { addSecretsOf, sourcesOf } from "./secrets.ts";
 export type { ChangeObserver, QuorumObserver, QuorumWatch } from "./execute/execute-options.ts";
 export { restoresPreparedData } from "./plan/check-snapshots.ts";

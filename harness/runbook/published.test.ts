@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, type TestContext } from "vitest";
-import { lint } from "./draft/index.ts";
+import { lint } from "./lint/index.ts";
 import { blocksOf } from "./markdown/markdown.ts";
 
 const MICROK8S = "000_970eea31aa6609f6.txt";

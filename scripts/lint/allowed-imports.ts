@@ -189,10 +189,10 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
 
   const toSegments = relative(rootDir, join(dirname(fromFile), specifier)).split(sep);
   const toFolder = restrictedFolderOf(toSegments);
-  if (toSegments.join("/").startsWith("harness/runbook/draft/")) {
-    return /^harness\/(?:runbook\/draft|cli\/init|cli\/read)\//.test(fromSegments.join("/"))
+  if (/^harness\/runbook\/(?:skeleton|lint)\//.test(toSegments.join("/"))) {
+    return /^harness\/(?:runbook\/(?:skeleton|lint)|cli\/(?:init|read))\//.test(fromSegments.join("/"))
       ? undefined
-      : "Only `init` and `read` may import the drafter: what `run` follows is never guessed.";
+      : "Only `init` and `read` may import the skeleton and the linter: a run neither writes nor lints a plan.";
   }
   if (fromFolder === toFolder) return undefined;
   if (fromFolder === "scenarios") return 'A scenario imports only "drillbook" and "drillbook/extend", as a user does.';

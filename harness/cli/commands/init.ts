@@ -9,11 +9,16 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
     .command("init")
     .summary("create a drill for your runbook, or an example drill")
     .description(
-      "Creates drillbook.config.json and a drill, without overwriting existing files. It asks for your platform, machines, disaster, backup, RTO and RPO, and for whatever the runbook leaves open. It then shows the plan, and offers to run the drill. Run it again to continue, or to change the plan. In a non-interactive shell, pass at least --fault and --backup. If a required flag is missing, init lists the choices and exits with code 3 without writing anything.",
+      "Creates drillbook.config.json and a drill, without overwriting existing files. It asks for the sections to drill, and your platform, machines, disaster, number of members, backup, RTO and RPO. For a Markdown runbook, it then opens the plan in your editor until no question is left, shows the result, and offers to run the drill with --debug. Run it again to continue, or to change the plan. In a non-interactive shell, pass at least --platform, --fault and --backup. If a required flag is missing, init lists the choices and exits with code 3 without writing anything.",
     )
     .argument(
       "[runbook]",
       "your Markdown runbook, shell script, Ansible playbook or .ts file; use FILE#heading to drill one section of a Markdown file",
+    )
+    .option(
+      "--section <heading>",
+      "a section of a Markdown runbook to drill, or top for the whole page; repeat it for several",
+      (heading: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), heading],
     )
     .option("--platform <name>", "the type of cluster, such as etcd (under systemd) or kind (Kubernetes with kubeadm)")
     .option(
@@ -27,7 +32,7 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
     .option("--fault <name>", "the disaster, such as quorum-loss or all-data-lost")
     .option(
       "--application <yes|no>",
-      "whether the drill also checks an application's data; kind only (default: inferred from the runbook)",
+      "whether the drill also checks an application's data; kind only (default: no, unless the disaster needs one)",
     )
     .option(
       "--backup <what>",
@@ -38,7 +43,10 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
       "the hosts on which your backup job leaves its snapshot, or on which its unit runs, separated by commas",
     )
     .option("--backup-path <path>", "with --backup snapshot: the path at which your backup job leaves its file")
-    .option("--control-planes <count>", "number of control plane nodes on kind: 1 or 3")
+    .option(
+      "--members <count>",
+      "the number of members on etcd (1, 3, 5 or 7; default: 3), or of control plane nodes on kind (1 or 3)",
+    )
     .option("--rto <duration>", "how long the recovery may take (default: 2m on etcd, otherwise 5m)")
     .option(
       "--rpo <duration>",
@@ -58,7 +66,7 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
     .action(async (runbook: string | undefined, flags: InitFlags) => {
       const { init } = await import("../init/init.ts");
       const runDrill = async (name: string): Promise<number> =>
-        exitCodeOfRun(await run([name], { out: DEFAULT_OUT, ...overrides }, terminal));
+        exitCodeOfRun(await run([name], { out: DEFAULT_OUT, debug: true, ...overrides }, terminal));
 
       exitWith(await init(runbook, flags, terminal, runDrill));
     });

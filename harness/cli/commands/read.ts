@@ -22,10 +22,10 @@ export function addReadCommand(program: Command, { exitWith, terminal }: Command
       "--drill <drill>",
       "check machines, paths, programs and services against this drill (default: the drill that uses the runbook)",
     )
-    .option("--write", "create a draft NAME.plan.yaml, or add missing entries to it", false)
+    .option("--write", "create NAME.plan.yaml for you to fill in, or add the entries and values that it lacks", false)
     .option(
       "--accept",
-      "update the plan for the runbook's current text, and confirm it; in a terminal, ask the open questions first",
+      "update the plan for the runbook's current text, and confirm it; in a terminal, open it in your editor while questions are open",
       false,
     )
     .option("--base <ref>", "print the commands and paragraphs that changed since this git revision")
@@ -44,12 +44,12 @@ export function addReadCommand(program: Command, { exitWith, terminal }: Command
     .action(async (firstFile: string, secondFile: string | undefined, flags: Omit<ReadArguments, "file">) => {
       const files = secondFile === undefined ? { file: firstFile } : { old: firstFile, file: secondFile };
       const { read } = await import("../read/read.ts");
-      const { promptsFor, untilCancelled } = await import("../init/prompts.ts");
+      const { promptsFor } = await import("../read/prompts.ts");
 
       // Some CI runners give their jobs a terminal.
       const mayAsk = flags.accept === true && flags.format === "text" && !terminal.environment["CI"];
       const command = { ...flags, ...files, prompts: mayAsk ? promptsFor(terminal) : undefined };
 
-      exitWith(await untilCancelled(() => read(command, terminal), terminal));
+      exitWith(await read(command, terminal));
     });
 }

@@ -8,60 +8,48 @@ import { Project } from "../read/project.ts";
 import { chooseDrill, type ChoiceFlags } from "./choices.ts";
 import { renderDrillModule } from "./drill-module.ts";
 
-const RESTORE_ETCD = "etcdutl snapshot restore /b/etcd.db --data-dir /var/lib/etcd\nsystemctl restart kubelet";
-const ANSWERS = { platform: "kind", fault: "all-corrupt", backup: "none", controlPlanes: "1" };
+const SCRIPT = "kubectl -n shop exec -i db-0 -- psql </b/shop.sql";
+const ANSWERS = { platform: "kind", fault: "all-corrupt", backup: "none", members: "1" };
 
-/** Drafts the drill for a script that restores etcd, and then runs `command`. */
-async function draftDrill(command: string, flags: ChoiceFlags = {}) {
+async function createDrill(flags: ChoiceFlags = {}) {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-choices-"));
   const cwd = folder.path;
-  const script = `${RESTORE_ETCD}\n${command}\n`;
-  writeFileSync(join(cwd, "r.sh"), script);
+  writeFileSync(join(cwd, "r.sh"), SCRIPT);
 
   const stream = new PassThrough();
   const terminal = { cwd, environment: {}, stdout: stream, stderr: stream };
 
-  const runbook = loadOutline("r.sh", script, cwd);
+  const runbook = loadOutline("r.sh", SCRIPT, cwd);
   const choice = await chooseDrill(runbook, { ...ANSWERS, ...flags }, new Project(cwd, []), terminal);
   const output = String(stream.read());
   assert(choice !== undefined, output);
   return { drill: renderDrillModule(runbook.file, choice, String), output };
 }
 
-test.each([
-  "kubectl -n shop exec -i db-0 -- psql </b/etcd-day/shop.sql",
-  "kubectl -n shop cp dump.rdb cache-0:/data/",
-  "kubectl -n shop port-forward db-0 9000 &\nshopctl import dump",
-  "velero restore create --from-backup b --include-namespaces shop",
-])("drafts an application if a restore of etcd is followed by %j", async (command) => {
-  const { drill } = await draftDrill(command);
+test("only offers an application, whatever the runbook calls", async () => {
+  const { drill, output } = await createDrill();
 
-  expect(drill).toMatch(/application: \{\s+name: "shop"/);
-  expect(drill).toContain('r.sh", { on: "master-0"');
+  expect(drill).not.toContain("application:");
+  expect(output).toContain("--application");
 });
 
-test.each(["kubectl -n shop get pods", "kubectl -n kube-system exec $POD -- true", "./load-data"])(
-  "only offers an application if a restore of etcd is followed by %j",
-  async (command) => {
-    const { drill, output } = await draftDrill(command);
+test("adds an application with --application yes", async () => {
+  const { drill } = await createDrill({ application: "yes" });
 
-    expect(drill).not.toContain("application:");
-    expect(output).toContain("--application");
-  },
-);
+  expect(drill).toContain("application:");
+});
 
-test.each([
-  ["yes", "./load-data"],
-  ["no", "kubectl exec probe -- nslookup kubernetes"],
-])("obeys --application %s despite %j", async (application, command) => {
-  const { drill } = await draftDrill(command, { application });
+test.each(["1", "5"])("gives etcd the number of members in --members %s", async (members) => {
+  const { drill } = await createDrill({ platform: "etcd", fault: "all-killed", members });
 
-  expect(drill.includes("application:")).toBe(application === "yes");
+  expect(drill).toContain(`etcd({ members: ${members} })`);
 });
 
 test.each([
-  { application: "no", fault: "volume-lost" },
-  { application: "yes", platform: "etcd", fault: "all-killed" },
-])("refuses the flags %j", async (flags) => {
-  await expect(draftDrill("true", flags)).rejects.toThrow("--application");
+  [{ application: "no", fault: "volume-lost" }, "--application"],
+  [{ application: "yes", platform: "etcd", fault: "all-killed" }, "--application"],
+  [{ members: "5" }, "--members"],
+  [{ platform: "microk8s", fault: "all-data-lost" }, "--members"],
+])("refuses the flags %j", async (flags, message) => {
+  await expect(createDrill(flags)).rejects.toThrow(message);
 });

@@ -1,22 +1,13 @@
 /** The choices that define a new drill: the platform, the disaster, and what happens before it. */
-import { badInput, docsPath, formatDiagnostic } from "../../core/index.ts";
+import { badInput, formatDiagnostic } from "../../core/index.ts";
 import { disastersOf, type OfferedDisaster } from "../../drill/fault/index.ts";
-import {
-  proposeApplication,
-  proposeControlPlanes,
-  proposeHasApplication,
-  proposePlatform,
-  whyNotDrillable,
-  withProposedCwd,
-  type ProposedApplication,
-} from "../../runbook/draft/index.ts";
+import { whyNotDrillable } from "../../runbook/lint/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 import {
   chooseMachines,
   listsHosts,
   platformOfSite,
-  takesSite,
   type MachineFlags,
   type MachineChoice,
 } from "./choose-machines.ts";
@@ -24,16 +15,17 @@ import { PLATFORMS, type DrillChoice, type PlatformChoice } from "./drill-module
 import { chooseObjectives, type Objectives } from "./choose-objectives.ts";
 import { chooseBackup, type BackupFlags } from "./choose-backup.ts";
 import { chooseCalls } from "./choose-calls.ts";
-import type { Prompts } from "./prompts.ts";
+import type { Prompts } from "../read/prompts.ts";
 import { Interview } from "./interview.ts";
 import type { Project } from "../read/project.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
+import { withProposedCwd } from "./working-directory.ts";
 
 export interface ChoiceFlags extends BackupFlags, MachineFlags, Partial<Objectives> {
   readonly platform?: string;
   readonly fault?: string;
   readonly application?: string;
-  readonly controlPlanes?: string;
+  readonly members?: string;
 }
 
 interface Context {
@@ -42,6 +34,8 @@ interface Context {
   readonly project: Project;
   readonly runbook: OutlinedRunbook;
 }
+
+const OWN_DEFAULT = "Drillbook's default";
 
 const ANY_MEMBER = {
   value: "(any)",
@@ -63,7 +57,7 @@ export async function chooseDrill(
   terminal: Terminal,
   prompts?: Prompts,
 ): Promise<DrillChoice | undefined> {
-  const interview = new Interview(runbook, terminal, prompts);
+  const interview = new Interview(terminal, prompts);
   const context = { flags, interview, project, runbook };
 
   const platform = await choosePlatform(context);
@@ -78,10 +72,9 @@ export async function chooseDrill(
           create: platform.create,
         });
   const disaster = platform && (await chooseDisaster(platform, machines, context));
-  const application = platform && (await chooseApplication(platform, disaster, context));
+  const hasApplication = platform !== undefined && (await chooseApplication(platform, disaster, context));
   const members = platform && (await chooseMembers(platform, machines, disaster, context));
-  const hasApplication = application !== undefined;
-  const backup = await chooseBackup({ ...context, platform, machines, members, disaster, hasApplication });
+  const backup = await chooseBackup({ ...context, platform, machines, members, disaster });
 
   if (platform === undefined || disaster === undefined || backup === undefined || members === undefined) {
     interview.say(
@@ -98,7 +91,7 @@ export async function chooseDrill(
   const { code, file } = runbook;
   const recovery = code && withinLimits(file, () => withProposedCwd(code, terminal.cwd));
   const choice = await chooseCalls(
-    { platform, machines, disaster, application, backup, recovery, members, objectives },
+    { platform, machines, disaster, hasApplication, backup, recovery, members, objectives },
     interview,
   );
 
@@ -107,24 +100,18 @@ export async function chooseDrill(
 }
 
 async function choosePlatform(context: Context): Promise<PlatformChoice | undefined> {
-  const { flags, interview, runbook } = context;
-  const refusal = withinLimits(runbook.file, () => whyNotDrillable(runbook.file, runbook.outline));
+  const { flags, interview, project, runbook } = context;
+  const refusal = withinLimits(runbook.file, () => whyNotDrillable(runbook));
   if (refusal !== undefined && flags.platform === undefined) throw badInput(formatDiagnostic(refusal));
 
-  const ofSite = flags.platform === undefined ? proposeFromSite(context) : undefined;
-  if (ofSite !== undefined) {
-    interview.say(`Platform: ${ofSite.value}, from your site. Use --platform to change this.`);
-    return ofSite;
-  }
-
+  const ofSite = flags.platform === undefined ? platformOfSite(flags, project.cwd) : undefined;
   const name = await interview.settle({
     label: "Platform",
     text: "How is your cluster set up?",
     flag: "--platform",
     given: flags.platform,
     choices: PLATFORMS,
-    propose: proposePlatform,
-    otherwise: `You can add a platform (${docsPath("how-to/add-a-platform.md")}).`,
+    fallback: ofSite === undefined ? undefined : { value: ofSite, origin: "from your site" },
   });
 
   if (name === undefined) {
@@ -134,15 +121,6 @@ async function choosePlatform(context: Context): Promise<PlatformChoice | undefi
         : `Disaster: ${flags.fault}. It is checked once the platform is known.`,
     );
   }
-  return PLATFORMS.find(({ value }) => value === name);
-}
-
-/** The project's site says nothing about a runbook for a product that takes none, such as MicroK8s. */
-function proposeFromSite({ flags, project, runbook }: Context): PlatformChoice | undefined {
-  const proposal = withinLimits(runbook.file, () => proposePlatform(runbook.outline));
-  if (PLATFORMS.some(({ value }) => value === proposal.value && !takesSite(value))) return undefined;
-
-  const name = platformOfSite(flags, project.cwd);
   return PLATFORMS.find(({ value }) => value === name);
 }
 
@@ -194,16 +172,16 @@ function needsPeers({ fitsSingleMember = false, scope }: OfferedDisaster): boole
   return scope === "majority" || (scope === "one-member" && !fitsSingleMember);
 }
 
-/** Undefined if the drill gets no application. */
+/** @returns whether the drill gets an application. */
 async function chooseApplication(
   platform: PlatformChoice,
   disaster: OfferedDisaster | undefined,
-  { flags, interview, runbook }: Context,
-): Promise<ProposedApplication | undefined> {
+  { flags, interview }: Context,
+): Promise<boolean> {
   const given = flags.application;
   if (platform.value !== "kind") {
     if (given !== undefined) throw badInput("--application only works with --platform kind.");
-    return undefined;
+    return false;
   }
 
   const isRequired = disaster?.needsApplication === true;
@@ -220,9 +198,9 @@ async function chooseApplication(
       { value: "yes", description: "the drill also checks your application's data" },
       { value: "no", description: "the drill checks only Kubernetes and etcd" },
     ],
-    propose: proposeHasApplication,
+    fallback: { value: "no", origin: OWN_DEFAULT },
   });
-  return answer === "yes" ? withinLimits(runbook.file, () => proposeApplication(runbook.outline)) : undefined;
+  return answer === "yes";
 }
 
 async function chooseMembers(
@@ -231,37 +209,27 @@ async function chooseMembers(
   disaster: OfferedDisaster | undefined,
   { flags, interview }: Context,
 ): Promise<number | undefined> {
-  const given = flags.controlPlanes;
-  if (listsHosts(machines)) {
-    if (given !== undefined) {
-      throw badInput("Remove --control-planes, because your site already defines the control plane nodes.");
-    }
+  const given = flags.members;
+  if (listsHosts(machines) || platform.sizes === undefined) {
+    const origin = listsHosts(machines) ? "your site" : `the platform ${platform.value}`;
+    if (given !== undefined) throw badInput(`Remove --members, because ${origin} already defines the members.`);
     return platform.create(machines).members.length;
   }
 
-  if (platform.value !== "kind") {
-    if (given !== undefined) throw badInput("--control-planes only works with --platform kind.");
-    return 3;
-  }
+  const needsSeveral = disaster !== undefined && needsPeers(disaster);
+  if (needsSeveral && given === "1") throw badInput(`--members: the disaster ${disaster.name} needs 3 or more.`);
 
-  if (disaster !== undefined && needsPeers(disaster)) {
-    if ((given ?? "3") !== "3") {
-      throw badInput(`--control-planes: the disaster ${disaster.name} needs 3 control plane nodes.`);
-    }
-    interview.say("Control planes: 3, because this disaster needs a node that survives.");
-    return 3;
-  }
+  const sizes = platform.sizes.filter((size) => size > 1 || !needsSeveral).map(String);
+  const [onlySize, secondSize] = sizes;
+  const isKind = platform.value === "kind";
 
   const count = await interview.settle({
-    label: "Control planes",
-    text: "How many control planes does your cluster have?",
-    flag: "--control-planes",
-    given,
-    choices: [
-      { value: "1", description: "a single one" },
-      { value: "3", description: "several, behind a load balancer" },
-    ],
-    propose: proposeControlPlanes,
+    label: "Members",
+    text: `How many ${isKind ? "control plane nodes" : "members"} does your cluster have?`,
+    flag: "--members",
+    given: given ?? (secondSize === undefined ? onlySize : undefined),
+    choices: sizes.map((value) => ({ value, description: value === "1" ? "a single one" : `a cluster of ${value}` })),
+    fallback: isKind ? undefined : { value: "3", origin: OWN_DEFAULT },
   });
   return count === undefined ? undefined : Number(count);
 }

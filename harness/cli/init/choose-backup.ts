@@ -3,15 +3,16 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { badInput, unknownName } from "../../core/index.ts";
 import type { OfferedDisaster } from "../../drill/fault/index.ts";
-import { savingCommandsOf, withProposedCwd, type BackupJob } from "../../runbook/draft/index.ts";
-import { excerpt, hostsOf, loadCode, namesHost, WORKSTATION_ROLE, type Code } from "../../runbook/index.ts";
+import { copiesData, excerpt, loadCode, WORKSTATION_ROLE, type Code } from "../../runbook/index.ts";
+import type { BackupJob } from "../../runbook/skeleton/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 import type { Project } from "../read/project.ts";
-import { listsHosts, type MachineChoice } from "./choose-machines.ts";
+import type { MachineChoice } from "./choose-machines.ts";
 import type { DrillChoice, PlatformChoice } from "./drill-module.ts";
 import type { Interview } from "./interview.ts";
-import { problemOf, type Choice } from "./prompts.ts";
+import { problemOf, type Choice } from "../read/prompts.ts";
+import { withProposedCwd } from "./working-directory.ts";
 
 export interface BackupFlags {
   readonly backup?: string;
@@ -29,7 +30,6 @@ interface Context {
   readonly machines: MachineChoice;
   readonly members: number | undefined;
   readonly disaster: OfferedDisaster | undefined;
-  readonly hasApplication: boolean;
 }
 
 const SNAPSHOT = {
@@ -95,19 +95,26 @@ function refuseUnusedFlags(answer: string, { backupHosts, backupPath }: BackupFl
   }
 }
 
-function choicesOf({ disaster, flags, hasApplication, machines, platform, runbook }: Context): readonly Choice[] {
-  // The flag may name any command: a backup need not be one that we recognize.
-  const commands = runbook.outline.blocks.flatMap((block) => block.commands);
-  const named = commands.filter(({ line }) => String(line) === flags.backup);
+/** Offers every block that has commands. Those that are known to copy the store's data come first. */
+function blockChoicesOf({ flags, runbook }: Context): { readonly likely: Choice[]; readonly others: Choice[] } {
+  const likely: Choice[] = [];
+  const others: Choice[] = [];
 
-  // Any program may save an application's data, so every block is a candidate.
-  const candidates = hasApplication
-    ? runbook.outline.blocks.flatMap((block) => block.commands.slice(0, 1))
-    : withinLimits(runbook.file, () => savingCommandsOf(runbook.outline));
-  const choices = [...named, ...candidates].map(({ line, text }) => ({
-    value: String(line),
-    description: `use the block with line ${line} as the backup: ${excerpt(text)}`,
-  }));
+  for (const { commands } of runbook.blocks) {
+    const named = commands.find(({ line }) => String(line) === flags.backup);
+    const saving = commands.find(({ text }) => copiesData(text));
+    const command = named ?? saving ?? commands[0];
+    if (command === undefined) continue;
+
+    const description = `use the block with line ${command.line} as the backup: ${excerpt(command.text)}`;
+    (saving === undefined ? others : likely).push({ value: String(command.line), description });
+  }
+  return { likely, others };
+}
+
+function choicesOf(context: Context): readonly Choice[] {
+  const { disaster, flags, machines, platform, runbook } = context;
+  const { likely: choices, others } = withinLimits(runbook.file, () => blockChoicesOf(context));
 
   // A snapshot has no volume's data. If the fault destroyed Drillbook's snapshot, the runbook would get the blame.
   const hasEtcd = platform === undefined || platform.create().store === "etcd";
@@ -122,7 +129,7 @@ function choicesOf({ disaster, flags, hasApplication, machines, platform, runboo
   }
   if ((platform?.value ?? "kind") === "kind") choices.push(CRON_JOB);
 
-  return [...choices, FILE, NONE];
+  return [...choices, FILE, NONE, ...others];
 }
 
 function mustMatch(pattern: RegExp, expected: string): (answer: string) => string | undefined {
@@ -195,20 +202,16 @@ async function chooseFile({ flags, interview, project }: Context): Promise<Code 
 
 /** @returns the hosts, separated by commas. */
 async function chooseHosts(question: string, context: Context): Promise<string | undefined> {
-  const { flags, interview, machines, members, platform, runbook } = context;
-  const memberNames = platform?.create(machines).members.slice(0, members);
-  const ofDrill = [...(memberNames ?? []), "each member", WORKSTATION_ROLE];
+  const { flags, interview, machines, members, platform } = context;
+  const memberNames = platform?.create(machines, members).members;
+  const known = [...(memberNames ?? []), "each member", WORKSTATION_ROLE];
 
-  // A plan maps the runbook's hosts to the default machines. A site has the real names already.
-  const mapsHosts = runbook.code === undefined && !listsHosts(machines);
-  const known = [...(mapsHosts ? withinLimits(runbook.file, () => hostsOf(runbook).names) : []), ...ofDrill];
-  const isKnown = (host: string): boolean =>
-    memberNames === undefined || known.includes(host) || (mapsHosts && namesHost(host, runbook));
+  const isKnown = (host: string): boolean => memberNames === undefined || known.includes(host);
   const hostsIn = (answer: string): readonly string[] => answer.split(",").map((host) => host.trim());
 
   const answer = await interview.settleText({
     label: "Backup hosts",
-    text: `${question} Separate several with commas (${[...new Set(known)].join(", ")}).`,
+    text: `${question} Separate several with commas (${known.join(", ")}).`,
     flag: "--backup-hosts",
     given: flags.backupHosts,
     findProblem: (reply) => {

@@ -3,12 +3,19 @@ import { parse } from "unbash";
 import { withSeverity, type Diagnostic } from "../../core/index.ts";
 import { noFault } from "../../drill/fault/index.ts";
 import { defineDrill, runEnvOf } from "../../drill/phases/index.ts";
-import { takesArgument, withProposedGroups, worksRemotely } from "../../runbook/draft/index.ts";
-import { checkCode, machineNames, WORKSTATION_ROLE, type Code, type RunEnv } from "../../runbook/index.ts";
+import {
+  allItemsOf,
+  checkCode,
+  groupsNamedBy,
+  machineNames,
+  WORKSTATION_ROLE,
+  type Code,
+  type RunEnv,
+} from "../../runbook/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import { isCode, machinesOf, membersOf, type DrillChoice } from "./drill-module.ts";
 import type { Interview } from "./interview.ts";
-import type { Prompts } from "./prompts.ts";
+import type { Prompts } from "../read/prompts.ts";
 
 /** The roles of a member that the fault does not hit. */
 const SPARED_ROLES = ["survivor", "healthy"];
@@ -21,7 +28,7 @@ interface Context {
   readonly env: RunEnv;
 }
 
-/** Completes the options of the backup and the runbook, if they are code. Without a terminal, it says what it guesses. */
+/** Completes the options of the backup and the runbook, if they are code. Without a terminal, it says which machine it takes. */
 export async function chooseCalls(
   choice: DrillChoice,
   interview: Pick<Interview, "prompts" | "say">,
@@ -47,14 +54,13 @@ export async function chooseCalls(
 }
 
 function envOf(choice: DrillChoice): RunEnv {
-  const { disaster, machines, platform } = choice;
+  const { disaster, machines, members, platform } = choice;
 
   // Those faults hit no member, and need an application that the user has yet to write.
   const fault = disaster.needsApplication ? noFault : disaster.fault;
-  const drill = defineDrill({ title: disaster.title, cluster: platform.create(machines), fault });
+  const drill = defineDrill({ title: disaster.title, cluster: platform.create(machines, members), fault });
 
-  const members = membersOf(choice);
-  return { ...runEnvOf({ ...drill, id: disaster.name }), members, nodes: members };
+  return { ...runEnvOf({ ...drill, id: disaster.name }), nodes: membersOf(choice) };
 }
 
 function proposeCall(code: Code, { choice, env, part }: Context): Code {
@@ -62,11 +68,22 @@ function proposeCall(code: Code, { choice, env, part }: Context): Code {
 
   const [first = WORKSTATION_ROLE, second] = machinesOf(choice);
   const spared = second && SPARED_ROLES.find((role) => env.roles[part].includes(role));
-  const on = worksRemotely(code) ? WORKSTATION_ROLE : (spared ?? first);
+  const on = spared ?? first;
 
   const { backup } = choice;
-  const getsSnapshot = typeof backup === "object" && "snapshot" in backup && takesArgument(code);
+  const takesArgument = /\$\{?1\b/.test(code.text);
+  const getsSnapshot = typeof backup === "object" && "snapshot" in backup && takesArgument;
   return { ...code, on, ...(getsSnapshot && { args: [backup.snapshot] }) };
+}
+
+/** Puts all members into each group that a playbook names. */
+function withProposedGroups(code: Code): Code {
+  if (code.form !== "playbook") return code;
+
+  const groups = groupsNamedBy(allItemsOf(code)).filter(({ isMade, name }) => !isMade && name !== "localhost");
+  if (groups.length === 0) return code;
+
+  return { ...code, groups: Object.fromEntries(groups.map(({ name }) => [name, "each member"])) };
 }
 
 async function askAboutCall(proposed: Code, prompts: Prompts, context: Context): Promise<Code> {

@@ -5,7 +5,7 @@ import { badInput, docsPath, PROGRAM } from "../../core/index.ts";
 import { findService, loadSite, type Site } from "../../sandbox/site/index.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 import { refuseOldVersions, type Platform } from "../../sandbox/cluster/index.ts";
-import { problemOf } from "./prompts.ts";
+import { problemOf } from "../read/prompts.ts";
 import { capture } from "./capture.ts";
 import type { Interview } from "./interview.ts";
 
@@ -74,10 +74,6 @@ export async function chooseMachines(platform: string, context: Context): Promis
 /** Whether a site decides how many machines there are. */
 export function listsHosts({ site }: MachineChoice = {}): boolean {
   return site !== undefined && site.hosts.length > 0;
-}
-
-export function takesSite(platform: string): boolean {
-  return platform in PROGRAM_BY_PLATFORM;
 }
 
 /** Undefined if there is no site, or if it does not tell. @throws DrillError `usage` if it cannot be loaded. */

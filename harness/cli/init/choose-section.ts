@@ -1,65 +1,92 @@
-/** Which section of a page `init` drafts, and where its plan goes. */
+/** Which sections of a page `init` drills, and where their plan goes. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { badInput, unknownName } from "../../core/index.ts";
+import { badInput, plural, unknownName } from "../../core/index.ts";
+import {
+  anchorOf,
+  defaultPlanPath,
+  isInSection,
+  parsePlan,
+  sectionsOf,
+  unskippedBlocks,
+  type Block,
+  type Section,
+} from "../../runbook/index.ts";
+import { sectionsOutside } from "../../runbook/skeleton/index.ts";
 import type { OutlinedRunbook } from "../read/outline.ts";
 import type { Project } from "../read/project.ts";
-import { proceduresOf, sectionsOutside } from "../../runbook/draft/index.ts";
-import { anchorOf, defaultPlanPath, isUnder, parsePlan, sectionsOf, type Section } from "../../runbook/index.ts";
-import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Interview } from "./interview.ts";
 
 /** In a link, this stands for the page itself. */
 const WHOLE_PAGE = "top";
 
 /** Splits `FILE#heading`, unless a file has that name. */
-export function splitLink(link: string, cwd: string): { readonly file: string; readonly heading?: string } {
+export function splitLink(link: string, cwd: string): { readonly file: string; readonly headings: readonly string[] } {
   const index = link.indexOf("#");
-  if (index <= 0 || existsSync(resolve(cwd, link))) return { file: link };
-  return { file: link.slice(0, index), heading: link.slice(index + 1) };
+  if (index <= 0 || existsSync(resolve(cwd, link))) return { file: link, headings: [] };
+  return { file: link.slice(0, index), headings: [link.slice(index + 1)] };
 }
 
-/** @returns undefined for the whole page. @throws DrillError `usage` if the page has no such heading. */
-export function findSection({ code, file, outline }: OutlinedRunbook, heading: string): Section | undefined {
-  if (code !== undefined) throw badInput(`${file} is not a Markdown file, so it has no sections. Remove #${heading}.`);
+/**
+ * @returns the sections in the page's order, or undefined for the whole page.
+ * @throws DrillError `usage` if the page lacks one of the headings.
+ */
+export function findSections(
+  { blocks, code, file }: OutlinedRunbook,
+  headings: readonly string[],
+): readonly Section[] | undefined {
+  if (code !== undefined) throw badInput(`${file} is not a Markdown file, so it has no sections to choose from.`);
 
-  const sections = sectionsOf(outline.blocks);
-  const section = sections.find(({ anchor }) => anchor === anchorOf(heading));
-  if (section !== undefined || heading === WHOLE_PAGE) return section;
-
+  const sections = sectionsOf(blocks);
   const known = sections.map(({ anchor }) => anchor);
-  throw badInput(`${file}: ${unknownName("heading", heading, known)}`);
+  const anchors = new Set(headings.map(anchorOf));
+
+  const unknown = headings.filter((heading) => !known.includes(anchorOf(heading)));
+  const mistyped = unknown.find((heading) => heading !== WHOLE_PAGE);
+  if (mistyped !== undefined) throw badInput(`${file}: ${unknownName("heading", mistyped, known)}`);
+
+  return unknown.length > 0 ? undefined : sections.filter(({ anchor }) => anchors.has(anchor));
 }
 
-/** Asks for the heading if the page has several procedures. @returns undefined if that stays open. */
-export async function chooseHeading(
-  { file, outline }: OutlinedRunbook,
+/** Asks for the headings, unless all commands are under the same one. @returns undefined if that stays open. */
+export async function chooseHeadings(
+  { blocks }: OutlinedRunbook,
   interview: Interview,
-): Promise<string | undefined> {
-  const procedures = withinLimits(file, () => proceduresOf(outline));
-  if (procedures.length === 0) return WHOLE_PAGE;
+): Promise<readonly string[] | undefined> {
+  const steps = blocks.filter(({ commands }) => commands.length > 0);
+  const stepsIn = (section: Section): readonly Block[] => steps.filter((block) => isInSection(section, block));
 
-  const choices = procedures.map(({ anchor, line }) => ({ value: anchor, description: `the section at line ${line}` }));
-  return interview.settle({
-    label: "Section",
-    text: "The page has several procedures. Which one do you want to drill?",
-    flag: `${file}#`,
-    given: undefined,
-    choices: [...choices, { value: WHOLE_PAGE, description: "the whole page" }],
+  const sections = sectionsOf(blocks).filter((section) => stepsIn(section).length > 0);
+  const hasAllSteps = (section: Section): boolean => stepsIn(section).length === steps.length;
+  if (sections.every(hasAllSteps)) return [WHOLE_PAGE];
+
+  const choices = sections.map((section) => {
+    const indent = "  ".repeat(section.headings.length - 1);
+    const size = plural(stepsIn(section).length, "block");
+    return { value: section.anchor, description: `${indent}${section.headings.at(-1)} (${size})` };
+  });
+  const wholePage = sections.some(hasAllSteps) ? [] : [{ value: WHOLE_PAGE, description: "the whole page" }];
+
+  return interview.settleSeveral({
+    label: "Sections",
+    text: "Which sections does a reader follow after the disaster? A section includes those below it.",
+    flag: "--section",
+    choices: [...wholePage, ...choices],
   });
 }
 
-/** Whether the page has a plan already, for more than this section or for another. The section then needs its own. */
-export function hasOtherPlan({ file, outline }: OutlinedRunbook, section: Section, project: Project): boolean {
+/** Whether the page has a plan already, for more than these sections or for others. They then need their own. */
+export function hasOtherPlan(page: OutlinedRunbook, sections: readonly Section[], project: Project): boolean {
+  const { blocks, file, text } = page;
   const planFile = defaultPlanPath(file);
   if (!existsSync(resolve(project.cwd, planFile))) return false;
 
-  const { plan } = parsePlan(planFile, project.read(planFile));
-  const skipped = Object.keys(plan.skip ?? {});
-  const heading = outline.blocks.find(({ line }) => line === section.line);
-  const skipsSection = skipped.some((name) => heading !== undefined && isUnder(name, heading));
+  const source = { file, text, scripts: {}, ...parsePlan(planFile, project.read(planFile)) };
+  const unskippedLines = new Set(unskippedBlocks(source).map(({ line }) => line));
+  const isUnskipped = ({ line }: Section): boolean => unskippedLines.has(line);
 
   // The backup may be in one of the other sections.
-  const unskippedOthers = sectionsOutside(section, outline.blocks).filter((name) => !skipped.includes(name));
-  return skipsSection || unskippedOthers.length > (plan.before?.some(({ block }) => block !== undefined) ? 1 : 0);
+  const allowedCount = source.plan.before?.some(({ block }) => block !== undefined) ? 1 : 0;
+  const unskippedOthers = sectionsOutside(sections, blocks).filter(isUnskipped);
+  return !sections.every(isUnskipped) || unskippedOthers.length > allowedCount;
 }

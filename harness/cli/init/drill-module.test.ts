@@ -31,11 +31,9 @@ async function render(
   assert(platform !== undefined && disaster !== undefined && backup !== undefined);
 
   const choice = { platform, disaster, backup, machines: {}, members: 3, objectives: { rto: "2m", rpo: "1h" } };
-  const application = disaster.needsApplication
-    ? { namespace: undefined, usesVelero: false, repairsCluster: false }
-    : undefined;
+  const hasApplication = disaster.needsApplication === true;
   const recovery = writeScript("r.sh", script).code;
-  const withCalls = await chooseCalls({ ...choice, application, recovery }, { prompts: undefined, say: () => {} });
+  const withCalls = await chooseCalls({ ...choice, hasApplication, recovery }, { prompts: undefined, say: () => {} });
   return renderDrillModule("r.sh", withCalls, String);
 }
 
@@ -46,7 +44,7 @@ test.each(PLATFORMS)("writes a short drill without questions for each disaster o
   const names = offered.map(({ name }) => name);
   expect(names).toEqual([...new Set(names)]);
 
-  const lengthsWithApplication: Record<string, number> = { "cluster-lost": 23, "volume-lost": 24 };
+  const lengthsWithApplication: Record<string, number> = { "cluster-lost": 24, "volume-lost": 25 };
   for (const name of names) {
     const text = await render(platform.value, name);
     expect(text.trimEnd().split("\n")).toHaveLength(lengthsWithApplication[name] ?? 10);
@@ -71,19 +69,6 @@ test.each([
 
   expect(text).toContain(`r.sh", { on: "${on}" }`);
   expect(text).toContain(`b.sh", { on: "${backupOn}" }`);
-});
-
-test.each([
-  ["ssh n2 systemctl stop etcd", "workstation"],
-  ['on() { ssh n2 "$@"; }\non rm -r /var/lib/etcd', "workstation"],
-  ["echo See /etc/kubernetes\nkubectl get nodes", "workstation"],
-  ["sudo systemctl stop etcd\nssh n2 sync", "n1"],
-  ["mv /var/lib/etcd /root\nkubectl get nodes", "n1"],
-  ["DATA=/var/lib/etcd\nmv $DATA /root\nkubectl get nodes", "n1"],
-])("runs the script %j on %s", async (script, on) => {
-  const text = await render("etcd", "all-data-lost", script);
-
-  expect(text).toContain(`r.sh", { on: "${on}" }`);
 });
 
 test("offers a chart where it offers manifests", async () => {

@@ -4,19 +4,22 @@ import { docsPath } from "../../core/index.ts";
 import { hasFeature } from "../../sandbox/cluster/index.ts";
 import type { OfferedDisaster } from "../../drill/fault/index.ts";
 import { druid, etcd, hypershift, kind, microk8s, rke, type Platform } from "../../index.ts";
-import { renderBackupJob, type BackupChoice, type ProposedApplication } from "../../runbook/draft/index.ts";
 import type { Code } from "../../runbook/index.ts";
+import type { BackupChoice } from "../../runbook/skeleton/index.ts";
+import { renderBackupJob } from "./backup-job.ts";
 import { listsHosts, type MachineChoice } from "./choose-machines.ts";
 import type { Objectives } from "./choose-objectives.ts";
-import type { Choice } from "./prompts.ts";
+import type { Choice } from "../read/prompts.ts";
 
 /** Small enough to be filled in a drill. */
 const QUOTA_BYTES = String(16 * 1024 * 1024);
 
 /** A platform, by the name of its function. */
 export interface PlatformChoice extends Choice {
-  /** Makes it with all that a disaster may need. */
-  readonly create: (machines?: MachineChoice) => Platform;
+  /** Makes it with all that a disaster may need. A site's hosts override `members`, whose default is 3. */
+  readonly create: (machines?: MachineChoice, members?: number) => Platform;
+  /** The numbers of members that `init` offers. Undefined if the platform has a fixed number. */
+  readonly sizes?: readonly number[];
   /** The options that give it a small quota, if it has any. */
   readonly smallQuota?: object;
 }
@@ -25,13 +28,17 @@ export const PLATFORMS: readonly PlatformChoice[] = [
   {
     value: "etcd",
     description: "etcd under systemd",
-    create: (machines) => etcd({ ...machines, authorityKey: "with-members" }),
+    create: (machines, members = 3) =>
+      etcd({ ...machines, ...(!listsHosts(machines) && { members }), authorityKey: "with-members" }),
+    sizes: [1, 3, 5, 7],
     smallQuota: { flags: [`--quota-backend-bytes=${QUOTA_BYTES}`] },
   },
   {
     value: "kind",
     description: "kubeadm, with etcd in static pods",
-    create: (machines) => kind({ ...machines, ...(!listsHosts(machines) && { controlPlanes: 3 }) }),
+    create: (machines, members = 3) =>
+      kind({ ...machines, ...(!listsHosts(machines) && { controlPlanes: members === 1 ? 1 : 3 }) }),
+    sizes: [1, 3],
     smallQuota: { etcdFlags: { "quota-backend-bytes": QUOTA_BYTES } },
   },
   { value: "microk8s", description: "simulated MicroK8s", create: () => microk8s() },
@@ -44,8 +51,7 @@ export interface DrillChoice {
   readonly platform: PlatformChoice;
   readonly machines: MachineChoice;
   readonly disaster: OfferedDisaster;
-  /** Set if the drill needs an `application`. */
-  readonly application?: ProposedApplication | undefined;
+  readonly hasApplication: boolean;
   readonly backup: BackupChoice | Code;
   /** Undefined if the runbook is Markdown. */
   readonly recovery: Code | undefined;
@@ -62,19 +68,19 @@ export function renderDrillModule(
   choice: DrillChoice,
   pathFromDrill: (path: string) => string,
 ): string {
-  const { application, backup, disaster, objectives, platform, recovery } = choice;
+  const { backup, disaster, hasApplication, objectives, platform, recovery } = choice;
 
   const faultName = disaster.fault.name ?? disaster.fault.id;
   const helpers = [recovery, backup].flatMap((part) => (isCode(part) && part.form !== "function" ? part.form : []));
   const imports = new Set(["defineDrill", platform.value, faultName, ...helpers]);
-  if (application !== undefined) imports.add("withBucket");
+  if (hasApplication) imports.add("withBucket");
 
   const cluster = `${platform.value}(${renderValue(clusterOptions(choice, pathFromDrill))})`;
   const fields = [
-    `title: ${JSON.stringify(disaster.title)}`,
-    ...(application === undefined
-      ? [`cluster: ${cluster}`, `fault: ${faultName}(${renderValue(disaster.options)})`]
-      : applicationFields(application, cluster, disaster)),
+    `title: ${JSON.stringify(titleOf(choice))}`,
+    ...(hasApplication
+      ? applicationFields(cluster, disaster)
+      : [`cluster: ${cluster}`, `fault: ${faultName}(${renderValue(disaster.options)})`]),
     ...procedureFields(runbook, choice, pathFromDrill),
     `objectives: ${renderValue(objectives)}`,
   ];
@@ -87,15 +93,17 @@ export default defineDrill({
 `;
 }
 
+/** The title of a disaster that hits most members counts them, for a cluster of three. */
+function titleOf({ disaster, members }: DrillChoice): string {
+  return disaster.scope === "majority" && members !== 3 ? `${disaster.name} with ${members} members` : disaster.title;
+}
+
 const MANIFESTS_TODO = `// TODO: to deploy your application, add manifests: ["FILE.yaml"] to the options of kind().`;
-const VELERO_TODO = `// TODO: add Velero's images and your volumeType to the options of kind() (${docsPath("how-to/drill-velero.md")}).`;
+const VELERO_HINT = `// For Velero, add its images and your volumeType (${docsPath("how-to/drill-velero.md")}).`;
 
 /** The fields `cluster`, `application` and `fault`, for the user to fill in. */
-function applicationFields(
-  { namespace = "app", usesVelero }: ProposedApplication,
-  cluster: string,
-  { fault, name, options }: OfferedDisaster,
-): readonly string[] {
+function applicationFields(cluster: string, { fault, name, options }: OfferedDisaster): readonly string[] {
+  const namespace = "app";
   const template = readFileSync(new URL("templates/application.ts.txt", import.meta.url), "utf8");
   const target = new Map([
     ["volume-lost", `${namespace}/data`],
@@ -104,8 +112,7 @@ function applicationFields(
   const targetKind = name === "volume-lost" ? "volume claim, as NAMESPACE/CLAIM" : "namespace";
 
   const chart = renderValue({ path: "CHART", release: namespace, namespace, values: ["VALUES.yaml"] });
-  const todos = [MANIFESTS_TODO, `// For a Helm chart, add charts: [${chart}].`];
-  if (usesVelero) todos.push(VELERO_TODO);
+  const todos = [MANIFESTS_TODO, `// For a Helm chart, add charts: [${chart}].`, VELERO_HINT];
 
   const faultField = `fault: ${fault.name ?? fault.id}(${renderValue(target ?? options)})`;
   return [
@@ -149,13 +156,13 @@ export function isCode(part: DrillChoice["backup"] | undefined): part is Code {
 }
 
 export function membersOf({ machines, members, platform }: DrillChoice): readonly string[] {
-  return platform.create(machines).members.slice(0, members);
+  return platform.create(machines, members).members;
 }
 
 /** The machines that have the data, or else the workstation. */
 export function machinesOf(choice: DrillChoice): readonly string[] {
   const platform = choice.platform.create(choice.machines);
-  const isOnlyApplication = choice.disaster.needsApplication === true || choice.application?.repairsCluster === false;
+  const isOnlyApplication = choice.disaster.needsApplication === true;
   return hasFeature(platform, "machines") && !isOnlyApplication ? membersOf(choice) : ["workstation"];
 }
 

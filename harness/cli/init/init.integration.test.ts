@@ -20,21 +20,19 @@ const SNAPSHOT = ["--backup=snapshot", "--backup-hosts=n1", "--backup-path=/b/a.
 const SAVE = "etcdctl snapshot save /b/a.db";
 const RESTORE = "etcdutl snapshot restore /b/a.db";
 
-test("drafts a kubeadm restore that leaves nothing open, and shows the line that tells the platform", async () => {
-  const copy = sh('etcdctl snapshot save "/b/etcd-$(date +%s).db"');
-  const repair = sh("etcdutl snapshot restore /b/etcd-<TIME>.db\nmv etcd.yaml /etc/kubernetes/manifests/");
-  write(
-    "r.md",
-    `# Our only control plane\n## Make a copy\nOn the master:${copy}## The data is damaged\nOn the master:${repair}${sh("kubectl get ns")}`,
-  );
+test("writes a skeleton that the user completes, and prints the path of the guide", async () => {
+  write("r.md", `# R\n## Make a copy\nOn the master:${sh(SAVE)}## Repair\nOn the master:${sh(RESTORE)}`);
 
-  expect(await drillbook("init", "r.md", "--fault=all-corrupt", "--backup=5")).toBe(0);
+  expect(
+    await drillbook("init", "r.md#repair", "--platform=kind", "--members=1", "--fault=all-corrupt", "--backup=5"),
+  ).toBe(0);
 
-  expect(terminal().out()).toMatch(/Platform: kind.*\n.*:11:/);
   expect(contentOf("drills/r/drill.ts")).toMatch(/controlPlanes: 1[^]*rpo: "1h"/);
-  expect(terminal().out()).toMatch(
-    /Before the fault[^]*on master-0\n +5 +etcdctl[^]*ls -t \/b\/etcd-\*\.db[^]*retry: 2m/,
-  );
+  expect(parse(contentOf("r.plan.yaml"))).toMatchObject({ before: [{ on: "?", backup: true }], steps: [{ on: "?" }] });
+  expect(existsSync(/\S+SKILL\.md/.exec(terminal().out())?.[0] ?? "")).toBe(true);
+  expect(await drillbook("read", "r.md", "--accept")).toBe(3);
+
+  write("r.plan.yaml", contentOf("r.plan.yaml").replaceAll('on: "?"', "on: master-0"));
   expect(await drillbook("read", "r.md", "--accept")).toBe(0);
 });
 
@@ -55,31 +53,23 @@ test("lists only the runbook's prose as text to confirm", async () => {
   );
 });
 
-test("says how to drill a section that the draft skips", async () => {
-  write("r.md", `# R\n## Repair${sh("sync")}## Troubleshooting${sh("ls")}`);
-
-  await drillbook("init", "r.md", "--platform=etcd", "--fault=member-corrupt", "--backup=none");
-
-  expect(terminal().out()).toMatch(/Skipped sections: "Troubleshooting"\.\n.*init "r\.md#HEADING"/);
-});
-
 test("needs --fault and --backup even if the runbook states both", async () => {
   write("r.md", `# Quorum is lost\n## Backups${sh(SAVE)}## Restore${sh(RESTORE)}`);
 
-  expect(await drillbook("init", "r.md", "--platform=etcd")).toBe(3);
+  expect(await drillbook("init", "r.md#restore", "--platform=etcd")).toBe(3);
   expect(terminal().out()).toMatch(/Disaster: unresolved[^]*Backup: unresolved.*\n +--backup 4 /);
 });
 
 test.each([
-  ["true", "--platform etcd"],
-  ["systemctl stop etcd", "--fault quorum-loss"],
-  [`tar xf a.tar\n${RESTORE}`, "--backup snapshot"],
-  ["kubeadm init", "--control-planes 3"],
-])("writes nothing for %j, and offers %s", async (commands, answer) => {
-  write("r.md", sh(commands));
+  [[], "--platform etcd"],
+  [["--platform=etcd"], "--fault quorum-loss"],
+  [["--platform=etcd"], "--backup snapshot"],
+  [["--platform=kind"], "--members 3"],
+])("writes nothing with %j, and offers %s", async (flags, answer) => {
+  write("r.md", sh("systemctl stop etcd"));
   const files = readdirSync(at(""));
 
-  expect(await drillbook("init", "r.md")).toBe(3);
+  expect(await drillbook("init", "r.md", ...flags)).toBe(3);
   expect(terminal().out()).toContain(answer);
   expect(readdirSync(at(""))).toEqual(files);
 });
@@ -94,11 +84,11 @@ test.each([
   ["--fault=all-corrupt --backup=snapshot --backup-path=/b/$(id)", "--backup-path: Expected"],
   ["--fault=all-corrupt --backup=none --backup-path=/b/a.db", "only works with --backup snapshot"],
   ["--backup=99", 'unknown value "99"'],
-  ["--fault=quorum-loss --control-planes=1", "needs 3"],
+  ["--fault=quorum-loss --members=1", "needs 3"],
 ])("refuses %s on kind", async (flags, message) => {
   write("r.md", sh("kubeadm init"));
 
-  expect(await drillbook("init", "r.md", ...flags.split(" "))).toBe(2);
+  expect(await drillbook("init", "r.md", "--platform=kind", ...flags.split(" "))).toBe(2);
   expect(terminal().err()).toContain(message);
 });
 
@@ -117,20 +107,23 @@ describe("a page with several procedures", () => {
   const printer = `## The printer is stuck\n### Restore\nOn n2:${sh("rm -r /var/spool/cups")}`;
   const quota = `## NOSPACE alarm\nOn n3:${sh("etcdctl defrag")}`;
 
-  test("drafts the named section, with the page's backup", async () => {
+  test("plans the named section, with the page's backup", async () => {
     write("ops.md", `# Operations\n${backup}${printer}${quorum}`);
 
-    expect(await drillbook("init", "ops.md#quorum-is-lost", "--fault=quorum-loss", "--backup=5")).toBe(0);
+    expect(
+      await drillbook("init", "ops.md#quorum-is-lost", "--platform=etcd", "--fault=quorum-loss", "--backup=5"),
+    ).toBe(0);
 
-    expect(contentOf("ops.plan.yaml")).toMatch(/before:\n.*snapshot save.*\nsteps:\n.*snapshot restore.*\nskip:/);
-    expect(await drillbook("read", "ops.md", "--accept")).toBe(0);
+    const { before, skip, steps } = parse(contentOf("ops.plan.yaml"));
+    expect({ before, steps }).toMatchObject({ before: [{ block: SAVE }], steps: [{ block: RESTORE }] });
+    expect(Object.keys(skip)).toEqual(["The printer is stuck"]);
   });
 
   test("lists the sections until one is named", async () => {
     write("ops.md", `# Operations\n${quorum}${quota}`);
 
     expect(await drillbook("init", "ops.md")).toBe(3);
-    expect(terminal().out()).toContain("ops.md#nospace-alarm");
+    expect(terminal().out()).toContain("--section nospace-alarm");
     expect(existsSync(at("drills"))).toBe(false);
 
     expect(
@@ -142,21 +135,48 @@ describe("a page with several procedures", () => {
   test("gives a second section its own drill and plan", async () => {
     write("ops.md", `# Operations\n${quorum}${quota}`);
 
-    await drillbook("init", "ops.md#quorum-is-lost", "--fault=quorum-loss", ...SNAPSHOT);
+    await drillbook("init", "ops.md#quorum-is-lost", "--platform=etcd", "--fault=quorum-loss", ...SNAPSHOT);
     await drillbook("init", "ops.md#NOSPACE alarm", "--platform=etcd", "--fault=quota-full", "--backup=none");
     await drillbook("init", "ops.md#quorum-is-lost");
 
     expect(readdirSync(at("drills"))).toEqual(["ops", "ops-nospace-alarm"]);
     expect(contentOf("drills/ops-nospace-alarm/drill.ts")).toContain("ops.nospace-alarm.plan.yaml");
-    expect(await drillbook("read", "ops.nospace-alarm.plan.yaml", "--accept")).toBe(0);
+    expect(await drillbook("read", "ops.nospace-alarm.plan.yaml")).toBe(3);
+    expect(terminal().out()).toContain('Where does "etcdctl defrag"');
   });
 
-  test("takes steps that mention the failure state for one procedure", async () => {
-    write("ops.md", `# Ops\n## Confirm that quorum is lost${sh("ls")}## Remove the failed member${sh("rm a")}`);
+  test("offers every section that has commands, and drills several", async () => {
+    write(
+      "ops.md",
+      `# Ops\n## Contacts\nUs.\n## Load a copy:${sh(RESTORE)}## Case 1${sh("date")}## Case 2${sh("sync")}`,
+    );
 
-    await drillbook("init", "ops.md", "--platform=etcd");
+    await drillbook("init", "ops.md");
+    expect(
+      terminal()
+        .out()
+        .match(/(?<=--section )[\w-]+(?= )/g),
+    ).toEqual(["ops", "load-a-copy", "case-1", "case-2"]);
 
-    expect(terminal().out()).not.toContain("Section:");
+    const flags = ["--platform=etcd", "--fault=quorum-loss", ...SNAPSHOT];
+    await drillbook("init", "ops.md", "--section=case-2", "--section=Load a copy", ...flags);
+    expect(parse(contentOf("ops.plan.yaml")).steps).toMatchObject([{ block: RESTORE }, { block: "sync" }]);
+  });
+
+  test("tells two sections with the same heading apart", async () => {
+    write("ops.md", `# Ops\n## Restart${sh("date")}## Restart${sh("sync")}`);
+
+    await drillbook(
+      "init",
+      "ops.md#restart-1",
+      "--platform=etcd",
+      "--members=1",
+      "--fault=all-killed",
+      "--backup=none",
+    );
+
+    expect(parse(contentOf("ops.plan.yaml")).steps).toEqual([{ block: "sync", on: "n1" }]);
+    expect(await drillbook("read", "ops.md", "--accept")).toBe(0);
   });
 
   test("refuses a heading that the page lacks", async () => {
@@ -167,32 +187,20 @@ describe("a page with several procedures", () => {
   });
 });
 
-describe("a backup of dqlite", () => {
-  const pack = "sudo tar czf /b/a.tgz -C /var/snap/microk8s/current/var/kubernetes backend";
+test.each([
+  ["etcd", SAVE],
+  ["microk8s", "sudo microk8s dbctl backup -o /b/a"],
+  ["microk8s", "tar --create -f /b/a.tar backend/"],
+])("offers every block as the backup on %s, and %j first", async (platform, save) => {
+  write("r.md", sh("etcdctl snapshot save --help") + sh(save));
 
-  test.each([
-    ["sudo microk8s dbctl backup -o /b/a", "microk8s dbctl restore /b/a.tar.gz"],
-    ["microk8s.dbctl --debug backup -o /b/a", "microk8s.dbctl restore /b/a.tar.gz"],
-    [pack, "tar xzpf /b/a.tgz"],
-    ["tar --create -f /b/a.tar backend/", "tar -C /a -xf /b/a.tar backend/"],
-  ])("runs %j before the fault, and %j after it", async (save, restore) => {
-    write("r.md", `# R\n## Datastore\n### Backup${sh("sync")}${sh(save)}### Restore${sh(restore)}`);
+  await drillbook("init", "r.md", `--platform=${platform}`, "--fault=all-data-lost");
 
-    expect(await drillbook("init", "r.md", "--platform=microk8s", "--fault=all-data-lost", "--backup=9")).toBe(0);
-    expect(contentOf("r.plan.yaml")).toMatch(/before:\n.*sync.*\n.*backup: true.*\nsteps:\n.*block/);
-  });
-
-  test.each([
-    [pack, true],
-    ["tar czf /b/a.tgz -C /var/snap/microk8s/current certs", false],
-    ["tar tf /b/a.tgz --exclude=cache backend", false],
-    ["echo microk8s dbctl backup", false],
-  ])("offers %j as the backup: %s", async (command, isOffered) => {
-    write("r.md", `# R\n## Backup${sh(command)}## Repair${sh("tar xf /b/a.tgz")}`);
-
-    expect(await drillbook("init", "r.md", "--platform=microk8s", "--fault=majority-machines-lost")).toBe(3);
-    expect(terminal().out().includes("--backup 4")).toBe(isOffered);
-  });
+  expect(
+    terminal()
+      .out()
+      .match(/(?<=--backup )\d+/g),
+  ).toEqual(["7", "3"]);
 });
 
 test("offers the disaster of a new fault in its group", async () => {
@@ -204,72 +212,24 @@ test("offers the disaster of a new fault in its group", async () => {
   onTestFinished(() => void FAULT_TYPES.delete("flood"));
   write("r.md", sh("systemctl stop etcd"));
 
-  await drillbook("init", "r.md");
+  await drillbook("init", "r.md", "--platform=etcd");
 
   expect(terminal().out()).toMatch(/most members:\n +--fault flooded +Water/);
 });
 
-test("drafts an application for a runbook that restores a dump", async () => {
-  const dump = sh("kubectl -n billing exec db-0 -- pg_dump app >/tmp/app.sql");
-  const restore = sh("kubectl -n billing exec -i db-0 -- psql app </tmp/app.sql");
-  write(
-    "r.md",
-    `# The database is lost\n## Backup\nOn the workstation:${dump}## Restore\nOn the workstation:${restore}`,
-  );
+test.each([
+  ["volume-lost", 'loseVolume("app/data")'],
+  ["namespace-deleted", 'deleteNamespace("app")'],
+  ["cluster-lost", "loseCluster()"],
+])("writes an application for the disaster %s, and leaves the machine open", async (fault, call) => {
+  write("r.md", sh("kubectl -n billing exec -i db-0 -- psql app </tmp/app.sql"));
 
-  expect(await drillbook("init", "r.md", "--fault=volume-lost", "--backup=5"), terminal().out()).toBe(0);
+  const flags = ["--platform=kind", "--members=1", "--application=yes", "--backup=none"];
+  expect(await drillbook("init", "r.md", `--fault=${fault}`, ...flags), terminal().err()).toBe(0);
 
-  expect(contentOf("drills/r/drill.ts")).toMatch(/application: \{\s+name: "billing"[^]*loseVolume\("billing\/data"\)/);
-  expect(parse(contentOf("r.plan.yaml"))).toMatchObject({
-    before: [{ backup: true }],
-    steps: [{ on: "the workstation" }],
-  });
-});
-
-describe("with a runbook for any database", () => {
-  const save = sh("kubectl -n wiki exec wiki-0 -- sqlite3 /data/db .dump >dump");
-  const upload = sh("rclone copy dump s3:backups");
-  const restore = sh("kubectl -n wiki exec -i wiki-0 -- sqlite3 /data/db <dump");
-
-  test("proposes kind, and asks which block is the backup", async () => {
-    write("r.md", `# Wiki\n## Backup${save}## Restore${restore}`);
-
-    expect(await drillbook("init", "r.md")).toBe(3);
-    expect(terminal().out()).toMatch(/Platform: kind[^]*--fault volume-lost[^]*--backup 4 [^]*--backup 8 /);
-  });
-
-  test.each([
-    { layout: "two sections", text: `# Wiki\n## Nightly${save}${upload}## Repair${restore}`, backupBlocks: 2 },
-    { layout: "one section", text: `# Wiki\n## Steps${save}${restore}`, backupBlocks: 1 },
-    { layout: "no section", text: `# Wiki\n${save}${restore}`, backupBlocks: 1 },
-  ])("runs only the backup before the fault if the page has $layout", async ({ backupBlocks, text }) => {
-    write("r.md", text);
-
-    await drillbook("init", "r.md", "--fault=namespace-deleted", "--backup=4");
-
-    const plan = parse(contentOf("r.plan.yaml"));
-    expect(plan.before).toHaveLength(backupBlocks);
-    expect(plan.steps).toHaveLength(1);
-    expect(contentOf("drills/r/drill.ts")).toMatch(/application: \{\s+name: "wiki"/);
-  });
-});
-
-test("drafts an application for a script that restores a namespace with Velero", async () => {
-  write("r.sh", "velero restore create --from-backup b --include-namespaces=wiki");
-  write("b.sh", "true");
-
-  await drillbook("init", "r.sh", "--fault=namespace-deleted", "--backup=b.sh");
-
-  expect(contentOf("drills/r/drill.ts")).toMatch(/application: \{[^]*deleteNamespace\("wiki"\)/);
-});
-
-test("drafts an application for a script that restores into a new cluster", async () => {
-  write("r.sh", "velero install\nvelero restore create --from-backup b");
-  write("b.sh", "true");
-
-  await drillbook("init", "r.sh", "--fault=cluster-lost", "--backup=b.sh");
-
-  expect(contentOf("drills/r/drill.ts")).toMatch(/Velero's images[^]*application: \{[^]*loseCluster\(\)/);
+  expect(contentOf("drills/r/drill.ts")).toContain("application: {");
+  expect(contentOf("drills/r/drill.ts")).toContain(call);
+  expect(parse(contentOf("r.plan.yaml")).steps).toMatchObject([{ on: "?" }]);
 });
 
 test.each([
@@ -290,32 +250,9 @@ test.each([
 test("marks the block that --backup names, among several that save", async () => {
   write("r.md", `# R\n## Backup${sh("etcdctl snapshot save /b/trial.db")}${sh(SAVE)}## Restore${sh(RESTORE)}`);
 
-  await drillbook("init", "r.md", "--platform=etcd", "--fault=all-data-lost", "--backup=8");
+  await drillbook("init", "r.md#restore", "--platform=etcd", "--fault=all-data-lost", "--backup=8");
 
   expect(contentOf("r.plan.yaml")).toMatch(/a\.db.*backup: true/);
-});
-
-test.each([
-  "$ etcdctl snapshot save --help\nUSAGE:\n  etcdctl snapshot save <file>",
-  "etcdutl snapshot restore -h",
-  "velero backup create --help",
-])("takes %j for no backup and no restore", async (command) => {
-  write("r.md", sh(command) + sh("tar xf a.tar"));
-
-  await drillbook("init", "r.md", "--platform=etcd", "--fault=all-data-lost");
-
-  expect(terminal().out()).toContain("Backup: unresolved");
-  expect(terminal().out()).not.toMatch(/--backup \d/);
-});
-
-test("drafts steps for Velero's commands in fences without a language", async () => {
-  const page = `# R\n## Backup${sh("velero backup create b")}## Restore${sh("velero restore create --from-backup b")}`;
-  write("r.md", page.replaceAll("```sh", "```"));
-
-  await drillbook("init", "r.md", "--fault=cluster-lost", "--backup=4");
-
-  expect(contentOf("r.plan.yaml")).toContain("backup: true");
-  expect(contentOf("r.plan.yaml")).not.toContain("sample output");
 });
 
 describe("the backup", () => {
@@ -332,11 +269,12 @@ describe("the backup", () => {
   );
 
   test("stays on its host if the runbook forgets to copy it", async () => {
-    write("r.md", `On etcd-1:${sh("sync")}On each node:${sh(RESTORE)}`);
+    write("r.md", sh(RESTORE));
 
-    await drillbook("init", "r.md", ...flags, "--backup=snapshot", "--backup-hosts=etcd-1", "--backup-path=/b/a.db");
+    await drillbook("init", "r.md", ...flags, ...SNAPSHOT);
+    write("r.plan.yaml", contentOf("r.plan.yaml").replace('on: "?"', "on: each member"));
 
-    expect(parse(contentOf("r.plan.yaml")).before).toEqual([{ snapshot: "/b/a.db", on: "etcd-1" }]);
+    expect(parse(contentOf("r.plan.yaml")).before).toEqual([{ snapshot: "/b/a.db", on: "n1" }]);
     expect(await drillbook("read", "r.md", "--accept")).toBe(3);
     expect(terminal().out()).toContain("no step copies it");
   });
@@ -344,7 +282,14 @@ describe("the backup", () => {
   test("can be the team's CronJob", async () => {
     write("r.md", sh("kubectl -n wiki apply -f restore-job.yaml"));
 
-    await drillbook("init", "r.md", "--platform=kind", "--fault=volume-lost", "--backup=wiki/cronjob/dump");
+    await drillbook(
+      "init",
+      "r.md",
+      "--platform=kind",
+      "--members=1",
+      "--fault=volume-lost",
+      "--backup=wiki/cronjob/dump",
+    );
 
     expect(parse(contentOf("r.plan.yaml")).before).toEqual([
       {
@@ -370,18 +315,18 @@ describe("the backup", () => {
 test("writes objectives that load, in whatever unit they are given", async () => {
   write("r.sh", "systemctl start etcd");
 
-  expect(await drillbook("init", "r.sh", "--fault=all-killed", "--backup=none", "--rto=15 minutes", "--rpo=1d")).toBe(
-    0,
-  );
+  expect(
+    await drillbook(
+      "init",
+      "r.sh",
+      "--platform=etcd",
+      "--fault=all-killed",
+      "--backup=none",
+      "--rto=15 minutes",
+      "--rpo=1d",
+    ),
+  ).toBe(0);
   expect(contentOf("drills/r/drill.ts")).toContain('rto: "15m", rpo: "24h"');
-});
-
-test("does not ask for the machine in a cluster of one", async () => {
-  write("r.md", sh("systemctl restart kubelet") + sh("kubectl get nodes"));
-
-  await drillbook("init", "r.md", "--platform=kind", "--fault=all-corrupt", "--backup=none", "--control-planes=1");
-
-  expect(await drillbook("read", "r.md", "--accept")).toBe(0);
 });
 
 test("takes no host, address or path of the machines from the runbook", async () => {
@@ -419,7 +364,7 @@ describe("the machines", () => {
     ["true", [], "Platform: etcd, from your site"],
     ["true", ["--site=other"], "Platform: kind, from your site"],
     ["true", ["--site=defaults"], "Platform: unresolved"],
-    ["microk8s stop", [], "Platform: microk8s"],
+    ["true", ["--platform=kind", "--site=other"], "Platform: kind ("],
   ])("settle the platform of %j with %j as %j", async (text, siteFlags, printed) => {
     writeSite("site");
     write("other/site.yaml", "versions: { kubernetes: 1.34.4 }\nhosts: { cp: {} }");
@@ -452,30 +397,27 @@ describe("the machines", () => {
     expect(existsSync(at("drills"))).toBe(false);
   });
 
-  test("of a site get a draft that translates no stale host, path or URL", async () => {
+  test("of a site get a skeleton that asks only for the addresses that the site lacks", async () => {
     writeSite("site", "flags");
-    const stale = "rm -rf /var/lib/etcd\netcdctl --endpoints http://192.0.2.21:2379 endpoint health";
-    write("r.md", `On db-1:${sh("true")}On 192.0.2.22:${sh("true")}On 192.0.2.99:${sh(stale)}`);
+    write("r.md", sh("ping -c1 192.0.2.22\nping -c1 192.0.2.99"));
 
     await drillbook("init", "r.md", ...flags);
 
-    const { machines, variables } = parse(contentOf("r.plan.yaml")) as Record<string, object | undefined>;
-    expect(machines).toEqual({ "db-1": "?", "192.0.2.22": "db2", "192.0.2.99": "?" });
-    expect(variables).toBeUndefined();
+    expect(parse(contentOf("r.plan.yaml")).values).toEqual({ "192.0.2.99": "?" });
   });
 });
 
 test("refuses to choose again for a drill that exists", async () => {
   write("r.sh", "systemctl start etcd");
 
-  expect(await drillbook("init", "r.sh", "--fault=all-killed", "--backup=none")).toBe(0);
+  expect(await drillbook("init", "r.sh", "--platform=etcd", "--fault=all-killed", "--backup=none")).toBe(0);
   expect(await drillbook("init", "r.sh", "--fault=member-killed")).toBe(2);
 });
 
 test("names a role's drill after the role", async () => {
   write("roles/etcd_rescue/tasks/main.yml", "- service: name=etcd state=started\n");
 
-  await drillbook("init", "roles/etcd_rescue/tasks/main.yml", "--fault=all-killed", "--backup=none");
+  await drillbook("init", "roles/etcd_rescue/tasks/main.yml", "--platform=etcd", "--fault=all-killed", "--backup=none");
 
   expect(readdirSync(at("drills"))).toEqual(["etcd-rescue"]);
 });
@@ -483,8 +425,7 @@ test("names a role's drill after the role", async () => {
 test.each([
   ["r.md", sh(`systemctl stop k3s\n${RESTORE}`), "k3s"],
   ["r.md", sh(`talosctl bootstrap\n${RESTORE}`), "Talos"],
-  ["r.md", sh(`helm rollback my-etcd 1\n${RESTORE}`), "a Helm chart"],
-  ["r.sh", `docker-compose down\n${RESTORE}`, "Docker Compose"],
+  ["r.sh", `k0s stop\n${RESTORE}`, "k0s"],
   ["r.yml", `- hosts: all\n  tasks:\n  - service: { name: rke2-server }\n  - command: ${RESTORE}`, "RKE2"],
 ])("refuses %s with %j in init and read, and still gives notes", async (file, text, platform) => {
   write(file, text);
@@ -528,7 +469,7 @@ describe("a plan that cannot make sense", () => {
     [sound, "To run the drill:"],
   ])("answers %j with %j", async (plan, message) => {
     write("r.md", sh(SAVE) + sh(RESTORE));
-    await drillbook("init", "r.md", "--platform=kind", "--fault=all-corrupt", "--backup=none", "--control-planes=1");
+    await drillbook("init", "r.md", "--platform=kind", "--fault=all-corrupt", "--backup=none", "--members=1");
     write("r.plan.yaml", JSON.stringify({ runbook: "r.md", ...plan }));
     const printedByInit = terminal().out().length;
 

@@ -1,19 +1,28 @@
 /** `init`: creates a config file, a drill and its runbook. Never overwrites a file. */
 import { existsSync } from "node:fs";
 import { basename, dirname, join, parse, relative, resolve } from "node:path";
-import { CONFIG_FILE, badInput, PROGRAM, printable, schemaComment } from "../../core/index.ts";
-import { outlineOfSection } from "../../runbook/draft/index.ts";
+import {
+  CONFIG_FILE,
+  badInput,
+  docsPath,
+  exitCodeOf,
+  PROGRAM,
+  printable,
+  schemaComment,
+  shellQuote,
+} from "../../core/index.ts";
 import { defaultPlanPath, isRole, type Section } from "../../runbook/index.ts";
 import { listScenariosIn, readProjectConfig } from "../../runner/load/catalogue.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 import { chooseDrill, type ChoiceFlags } from "./choices.ts";
-import { chooseHeading, findSection, hasOtherPlan, splitLink } from "./choose-section.ts";
+import { chooseHeadings, findSections, hasOtherPlan, splitLink } from "./choose-section.ts";
 import { readTemplate, renderCiJob, type CiSystem } from "./ci-job.ts";
 import { Interview } from "./interview.ts";
-import { isCode, machinesOf, renderDrillModule, type DrillChoice } from "./drill-module.ts";
-import { promptsFor, untilCancelled, type Prompts } from "./prompts.ts";
+import { isCode, renderDrillModule, type DrillChoice } from "./drill-module.ts";
+import { promptsFor, untilCancelled, type Prompts } from "../read/prompts.ts";
 import { withSavedAnswers } from "./saved-answers.ts";
 import { todosIn } from "../read/todos.ts";
+import { emptyPlanFor } from "../read/plan-editor.ts";
 import { Project } from "../read/project.ts";
 import { EXIT_OPEN_QUESTIONS } from "../read/command.ts";
 import { loadOutline, type OutlinedRunbook } from "../read/outline.ts";
@@ -21,11 +30,13 @@ import { read, readRunbookText } from "../read/read.ts";
 
 /** The options of `init`. */
 export interface InitFlags extends ChoiceFlags {
+  /** The headings of the sections to drill. */
+  readonly section?: readonly string[];
   readonly ci?: CiSystem;
   readonly shards?: number;
 }
 
-/** Runs a drill. @returns the exit code. */
+/** Runs a drill with `--debug`. @returns the exit code. */
 type RunDrill = (name: string) => Promise<number>;
 
 /** Creates a drill for `runbook`, or else an example. `ci` adds a CI job, and omits the example if drills exist. */
@@ -38,7 +49,9 @@ export async function init(
   if (flags.shards !== undefined && flags.ci === undefined) throw badInput("--shards needs --ci.");
 
   if (runbook === undefined) return initExample(flags, terminal);
-  return untilCancelled(() => initDrill(runbook, flags, terminal, runDrill), terminal);
+
+  const howToContinue = "Your answers so far are saved. To continue, run the same command again.";
+  return untilCancelled(() => initDrill(runbook, flags, terminal, runDrill), terminal, howToContinue);
 }
 
 async function initExample({ ci, shards, ...flags }: InitFlags, terminal: Terminal): Promise<number> {
@@ -57,18 +70,18 @@ async function initExample({ ci, shards, ...flags }: InitFlags, terminal: Termin
 
 async function initDrill(
   link: string,
-  { ci, shards, ...flags }: InitFlags,
+  { ci, section = [], shards, ...flags }: InitFlags,
   terminal: Terminal,
   runDrill: RunDrill,
 ): Promise<number> {
   const { cwd } = terminal;
-  const { file, heading } = splitLink(link, cwd);
+  const { file, headings } = splitLink(link, cwd);
   const project = new Project(cwd, [file, flags.backup]);
   const page = loadOutline(file, readRunbookText(file, project), cwd);
 
   const prompts = promptsFor(terminal);
   const savingPrompts = prompts && (await withSavedAnswers(prompts, link, terminal));
-  const runbook = await selectProcedure(page, heading, { project, terminal, prompts: savingPrompts });
+  const runbook = await selectProcedure(page, [...headings, ...section], { project, terminal, prompts: savingPrompts });
   if (runbook === undefined) return EXIT_OPEN_QUESTIONS;
 
   const name = drillNameOf(runbook);
@@ -83,10 +96,13 @@ async function initDrill(
   addDrill(runbook, choice, context);
   savingPrompts?.forget();
 
-  const isReady = await completeDrill(runbook, choice, context);
+  const exitCode = await completeDrill(runbook, choice, context);
+  if (exitCode === exitCodeOf("interrupted")) return exitCode;
+
   if (ci !== undefined) await addCiJob(ci, shards, context);
 
-  const runsNow = isReady && (await prompts?.confirm("Run the drill now?"));
+  const isReady = exitCode === 0 && todosIn(join(context.scenarioDir, "drill.ts"), cwd).length === 0;
+  const runsNow = isReady && (await prompts?.confirm("Run the drill now? With --debug, it pauses if a step fails."));
   return runsNow ? runDrill(name) : 0;
 }
 
@@ -125,37 +141,36 @@ interface Context {
   readonly scenarioDir: string;
 }
 
-/** A runbook, or one section of it. */
+/** A runbook, or some sections of it. */
 interface Procedure extends OutlinedRunbook {
-  readonly section?: Section;
+  readonly sections?: readonly Section[];
   /** Set if the page has a plan for something else. The drill then names this one in place of the page. */
   readonly ownPlan?: string;
 }
 
-/** @returns undefined if the section stays open. */
+/** @returns undefined if the sections stay open. */
 async function selectProcedure(
   page: OutlinedRunbook,
-  givenHeading: string | undefined,
+  givenHeadings: readonly string[],
   { project, prompts, terminal }: Omit<Context, "scenarioDir">,
 ): Promise<Procedure | undefined> {
   const isSettled = page.code !== undefined || existsSync(resolve(terminal.cwd, defaultPlanPath(page.file)));
-  if (givenHeading === undefined && isSettled) return page;
+  if (givenHeadings.length === 0 && isSettled) return page;
 
-  const interview = new Interview(page, terminal, prompts);
-  const heading = givenHeading ?? (await chooseHeading(page, interview));
-  if (heading === undefined) {
-    interview.say("", "Nothing was written. Pass one of the sections above, or run init in an interactive terminal.");
+  const interview = new Interview(terminal, prompts);
+  const headings = givenHeadings.length > 0 ? givenHeadings : await chooseHeadings(page, interview);
+  if (headings === undefined) {
+    interview.say("", "Nothing was written. Pass some of the sections above, or run init in an interactive terminal.");
     return undefined;
   }
 
-  const section = findSection(page, heading);
-  if (section === undefined) return page;
-
-  const procedure = { ...page, section, outline: outlineOfSection(page.outline, section) };
-  if (!hasOtherPlan(page, section, project)) return procedure;
+  const sections = findSections(page, headings);
+  if (sections === undefined) return page;
+  if (!hasOtherPlan(page, sections, project)) return { ...page, sections };
 
   const { dir, name } = parse(page.file);
-  return { ...procedure, ownPlan: join(dir, `${name}.${section.anchor}.plan.yaml`) };
+  const anchors = sections.map(({ anchor }) => anchor).join(".");
+  return { ...page, sections, ownPlan: join(dir, `${name}.${anchors}.plan.yaml`) };
 }
 
 function drillNameOf({ code, file, ownPlan }: Procedure): string {
@@ -174,31 +189,41 @@ function addFile(path: string, content: string, { project, terminal }: Context):
 }
 
 /** @param choice undefined if the drill exists. */
-function addDrill({ file, ownPlan }: Procedure, choice: DrillChoice | undefined, context: Context): void {
-  const { scenarioDir, terminal } = context;
+function addDrill({ code, file, ownPlan }: Procedure, choice: DrillChoice | undefined, context: Context): void {
+  const { project, scenarioDir, terminal } = context;
 
   const pathFromDrill = (path: string): string => relative(scenarioDir, resolve(terminal.cwd, path));
   const drillModule = choice && renderDrillModule(ownPlan ?? file, choice, pathFromDrill);
   addFile(join(scenarioDir, "drill.ts"), drillModule ?? "", context);
 
-  if (ownPlan !== undefined) {
-    addFile(resolve(terminal.cwd, ownPlan), `runbook: ${JSON.stringify(basename(file))}\n`, context);
+  if (code === undefined) {
+    const planFile = ownPlan ?? defaultPlanPath(file);
+    addFile(resolve(terminal.cwd, planFile), emptyPlanFor(file, planFile, project), context);
+
+    const guide = docsPath("skills/drillbook-plan/SKILL.md");
+    terminal.stdout.write(`\nA guide to filling in the plan, for you or your coding assistant: ${guide}\n`);
   }
   terminal.stdout.write("\n");
 }
 
-/** Drafts the plan of a Markdown runbook, and asks what it leaves open. @returns whether the drill can run. */
-async function completeDrill(runbook: Procedure, choice: DrillChoice | undefined, context: Context): Promise<boolean> {
-  const { prompts, scenarioDir, terminal } = context;
-  const { code, file, ownPlan, section } = runbook;
+/** Writes the skeleton of a Markdown runbook's plan, and lets the user fill it in. @returns the exit code of `read`. */
+async function completeDrill(runbook: Procedure, choice: DrillChoice | undefined, context: Context): Promise<number> {
+  const { prompts, terminal } = context;
+  const { code, file, ownPlan, sections } = runbook;
 
   const backup = isCode(choice?.backup) ? undefined : choice?.backup;
-  const machines = choice === undefined ? [] : machinesOf(choice);
-  const choices = { backup, section, onlyMachine: machines.length === 1 ? machines[0] : undefined };
+  const choices = { backup, sections };
+  const continueCommand = continueCommandFor(runbook);
 
-  const command = { file: ownPlan ?? file, format: "text", write: code === undefined, choices, prompts } as const;
-  const exitCode = await read(command, terminal);
-  return exitCode === 0 && todosIn(join(scenarioDir, "drill.ts"), terminal.cwd).length === 0;
+  const write = code === undefined;
+  return read({ file: ownPlan ?? file, format: "text", write, choices, prompts, continueCommand }, terminal);
+}
+
+/** The page alone leads to its first plan. A further plan is found by its sections. */
+function continueCommandFor({ file, ownPlan, sections = [] }: Procedure): string {
+  const sectionFlags = ownPlan === undefined ? [] : sections.map(({ anchor }) => `--section=${anchor}`);
+  const words = [file, ...sectionFlags].map((word) => (/^[\w./=-]+$/.test(word) ? word : shellQuote(word)));
+  return `${PROGRAM} init ${words.join(" ")}`;
 }
 
 function addExample(context: Context): void {

@@ -1,27 +1,19 @@
-/** Answers a question of `init` from a flag, from the user, or from the runbook. Otherwise it stays unresolved. */
+/** Answers a question of `init` from a flag, from the user, or with its default. Otherwise it stays unresolved. */
 import { badInput, printableLines, unknownName } from "../../core/index.ts";
-import type { Outline, Proposal } from "../../runbook/draft/index.ts";
-import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
-import { formatChoices, type Choice, type Prompts } from "./prompts.ts";
-import type { OutlinedRunbook } from "../read/outline.ts";
-
-const MAX_QUOTE_LENGTH = 100;
-const NO_PROPOSAL: Proposal<string> = { lines: [] };
+import { formatChoices, type Choice, type Prompts } from "../read/prompts.ts";
 
 interface Question {
   /** What the answer is called, such as `Platform`. */
   readonly label: string;
   readonly text: string;
-  /** What the answer follows on the command line, such as `--platform`, or `FILE#` without a blank. */
+  /** What the answer follows on the command line, such as `--platform`. */
   readonly flag: string;
   /** The flag's value. */
   readonly given: string | undefined;
   readonly choices: readonly Choice[];
-  /** Without it, only the flag or the user can answer. */
-  readonly propose?: (outline: Outline) => Proposal<string>;
-  /** What to do if no choice fits. */
-  readonly otherwise?: string;
+  /** The default, and where it comes from. Without it, only the flag or the user can answer. */
+  readonly fallback?: { readonly value: string; readonly origin: string } | undefined;
 }
 
 /** A question whose answer is typed. */
@@ -32,37 +24,35 @@ interface TextQuestion extends Pick<Question, "flag" | "given" | "label" | "text
 
 export class Interview {
   readonly prompts: Prompts | undefined;
-  readonly #runbook: OutlinedRunbook;
   readonly #terminal: Terminal;
 
-  constructor(runbook: OutlinedRunbook, terminal: Terminal, prompts: Prompts | undefined) {
+  constructor(terminal: Terminal, prompts: Prompts | undefined) {
     this.prompts = prompts;
-    this.#runbook = runbook;
     this.#terminal = terminal;
   }
 
   /** @returns undefined if it stays open. @throws DrillError `usage` if the flag's value is none of the choices. */
   async settle(question: Question): Promise<string | undefined> {
-    const { choices, flag, given, label, otherwise, propose, text } = question;
+    const { choices, fallback, flag, given, label, text } = question;
     if (given !== undefined) return this.#takeFlag(given, question);
+    if (this.prompts !== undefined) return this.prompts.choose(text, choices, fallback?.value);
 
-    const { lines, value } = withinLimits(this.#runbook.file, () => propose?.(this.#runbook.outline) ?? NO_PROPOSAL);
-    const proposal = choices.find((choice) => choice.value === value);
-    const evidence = lines.map((line) => this.#quote(line));
-    if (value !== undefined && proposal === undefined) {
-      evidence.push(`  Your runbook doesn't seem to match any of these choices. ${otherwise ?? ""}`);
-    }
-
-    if (this.prompts !== undefined) {
-      return this.prompts.choose([text, ...evidence].join("\n"), choices, proposal?.value);
-    }
-
-    if (proposal === undefined) {
-      this.say(`${label}: unresolved. ${text}`, ...evidence, ...listAnswers(question));
+    if (fallback === undefined) {
+      this.say(`${label}: unresolved. ${text}`, ...listAnswers(question));
     } else {
-      this.say(`${label}: ${proposal.value} (${proposal.description}). Use ${flag} to change this.`, ...evidence);
+      this.say(`${label}: ${fallback.value}, ${fallback.origin}. Use ${flag} to change this.`);
     }
-    return proposal?.value;
+    return fallback?.value;
+  }
+
+  /** Asks for one or more of the choices. @returns undefined if it stays open. */
+  async settleSeveral(question: Omit<Question, "fallback" | "given">): Promise<readonly string[] | undefined> {
+    const { choices, flag, label, text } = question;
+
+    if (this.prompts === undefined) {
+      this.say(`${label}: unresolved. ${text} You can repeat ${flag}.`, ...listAnswers(question));
+    }
+    return this.prompts?.chooseSeveral(`${text} Select with Space, then press Enter.`, choices);
   }
 
   /** @returns undefined if it stays open. @throws DrillError `usage` if the flag's value is refused. */
@@ -93,23 +83,12 @@ export class Interview {
     this.say(`${label}: ${given} (${choice.description}).`);
     return given;
   }
-
-  #quote(line: number): string {
-    const { code, file, outline } = this.#runbook;
-
-    // A task's first line has only its name.
-    const task = code?.form === "playbook" ? outline.commands.find((command) => command.line === line) : undefined;
-    const text = (task ?? outline.lines[line - 1])?.text.trim() ?? "";
-    return `  ${file}:${line}: ${text.length > MAX_QUOTE_LENGTH ? `${text.slice(0, MAX_QUOTE_LENGTH)}…` : text}`;
-  }
 }
 
 /** Lists each choice as it is typed on the command line, below the name of its group. */
-function listAnswers({ choices, flag }: Question): readonly string[] {
-  const prefix = flag.endsWith("#") ? flag : `${flag} `;
-
+function listAnswers({ choices, flag }: Pick<Question, "choices" | "flag">): readonly string[] {
   return [...Map.groupBy(choices, ({ group }) => group)].flatMap(([group, groupChoices]) => {
-    const lines = formatChoices(groupChoices).map((choice) => `    ${prefix}${choice}`);
+    const lines = formatChoices(groupChoices).map((choice) => `    ${flag} ${choice}`);
     return group === undefined ? lines : [`  ${group}:`, ...lines];
   });
 }

@@ -14,7 +14,6 @@ ExecStart=/usr/bin/etcd --name=db --data-dir=/var/lib/etcd \\
 [Install]
 WantedBy=multi-user.target`;
 
-/** Its runbook shows the platform. */
 function createProject(): string {
   const folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-init-"));
   onTestFinished(() => folder.remove());
@@ -23,12 +22,11 @@ function createProject(): string {
   return folder.path;
 }
 
-test("takes Enter for a proposal, and asks again where there is none", async () => {
+test("takes Enter for a default, and asks again where there is none", async () => {
   const cwd = createProject();
   await using terminal = openTerminal(INIT, { cwd, env: {} });
 
-  expect(await terminal.waitFor("└")).toContain("restart.sh:2: systemctl restart etcd");
-  terminal.type(ENTER);
+  await terminal.choose("etcd");
   await terminal.choose("defaults");
   await terminal.waitFor("Which version of etcd do you run");
   terminal.type(ENTER);
@@ -37,6 +35,9 @@ test("takes Enter for a proposal, and asks again where there is none", async () 
   await terminal.choose("(back)");
   await terminal.choose("A failure of all members");
   await terminal.choose("all-killed");
+  await terminal.waitFor("How many members");
+  terminal.type(ENTER);
+  await terminal.waitFor("◇");
   await terminal.choose("none");
   await terminal.waitFor("What is your RTO");
   terminal.type(`15${ENTER}`);
@@ -89,21 +90,6 @@ test("captures the hosts that the user names, and takes their version", async ()
   expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toContain('etcd({ site: "../../site" })');
 });
 
-test("keeps the plan's answers after Ctrl-C at a later question", async () => {
-  const cwd = createProject();
-  writeFileSync(join(cwd, "r.md"), "On etcd-a:\n```sh\nrm <file>\n```\n");
-  const machineFlags = ["--platform=etcd", "--site=defaults", "--cluster-version=3.6.14"];
-  const drillFlags = ["--fault=all-killed", "--backup=none", "--rto=2m", "--rpo=0s"];
-  await using terminal = openTerminal([...DRILLBOOK, "init", "r.md", ...machineFlags, ...drillFlags], { cwd, env: {} });
-
-  await terminal.choose("n2");
-  await terminal.waitFor("What is <file>");
-  terminal.type(CTRL_C);
-
-  expect(await terminal.exitCode).toBe(130);
-  expect(readFileSync(join(cwd, "r.plan.yaml"), "utf8")).toContain("etcd-a: n2");
-});
-
 test("writes nothing to the project after Ctrl-C at an early question, and continues there", async () => {
   const options = { cwd: createProject(), env: { XDG_CACHE_HOME: createProject() } };
   await using first = openTerminal(INIT, options);
@@ -121,27 +107,4 @@ test("writes nothing to the project after Ctrl-C at an early question, and conti
   await using second = openTerminal(INIT, options);
   await second.choose("continue");
   await second.waitFor("◆  Which version");
-});
-
-test("asks about a renamed section in read --accept, and updates the plan", async () => {
-  const cwd = createProject();
-  writeFileSync(join(cwd, "r.md"), "# R\n## Start\n```sh\nsync\n```\n## Going back\n```sh\nrm -rf /tmp/a\n```\n");
-  writeFileSync(
-    join(cwd, "r.plan.yaml"),
-    "runbook: r.md\nsteps: [{ block: sync, on: n1 }]\nbefore: [{ snapshot: /b/a.db, on: n1 }]\nskip: { Rollback: never }",
-  );
-
-  const command = [
-    ...DRILLBOOK,
-    "read",
-    "r.md",
-    "--accept",
-    "--drill=etcd-quorum-loss-snapshot-restore.raised-revisions",
-  ];
-  await using terminal = openTerminal(command, { cwd, env: { CI: "" } });
-  await terminal.choose("not a step");
-  await terminal.choose("yes");
-
-  expect(await terminal.exitCode).toBe(0);
-  expect(readFileSync(join(cwd, "r.plan.yaml"), "utf8")).toContain("Going back: not part of the recovery");
 });

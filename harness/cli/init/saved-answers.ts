@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { ownFolder, printableLines, tryOr } from "../../core/index.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
-import type { Prompts } from "./prompts.ts";
+import type { Prompts } from "../read/prompts.ts";
 
 const ANSWERS = z.array(z.tuple([z.string(), z.string()]));
 
@@ -53,6 +53,13 @@ export async function withSavedAnswers(prompts: Prompts, runbook: string, termin
     choose: async (question, choices, proposal) => {
       const isOffered = (reply: string): boolean => choices.some(({ value }) => value === reply);
       return answer(question, isOffered, () => prompts.choose(question, choices, proposal));
+    },
+    chooseSeveral: async (question, choices) => {
+      const isOffered = (reply: string): boolean => choices.some(({ value }) => value === reply);
+      const ask = async (): Promise<string> => (await prompts.chooseSeveral(question, choices)).join(" ");
+
+      const replies = await answer(question, (saved) => saved.split(" ").every(isOffered), ask);
+      return replies.split(" ");
     },
     askUntilValid: async (question, fallback, findProblem) => {
       const isValid = (reply: string): boolean => findProblem(reply) === undefined;

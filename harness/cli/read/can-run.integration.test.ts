@@ -67,16 +67,6 @@ describe("Markdown", () => {
     await expectReading("r.md", printed, "--accept");
   });
 
-  test.each(["etcdctl --endpoints n2:2379 member list"])(
-    "drafts a plan that leaves nothing open for %j",
-    async (command) => {
-      write({ ...markdownOf(command, "n1"), "drill.ts": drillOf("etcd()", '"r.md"') });
-
-      await drillbook("read", "drills/d/r.md", "--write");
-      await expectReading("r.md", READY, "--accept");
-    },
-  );
-
   test.each([
     ["n1", "Only one machine saves /root/a.db"],
     ["each member", READY],

@@ -27,7 +27,7 @@ test.each([
   ["r.sh", SCRIPT, 'script("../../r.sh", { on: "n1", args: ["/var/backups/etcd.db"] })', "r.sh:3: note"],
   ["r.yml", PLAYBOOK, 'playbook("../../r.yml", { groups: { db: "each member" }', "r.yml:5: note"],
   ["r.ts", "export default () => {};", 'runbook: "../../r.ts"', "r.ts (function)"],
-])("init drafts a drill for %s that leaves nothing open", async (file, text, call, printed) => {
+])("init writes a drill for %s that leaves nothing open", async (file, text, call, printed) => {
   writeFileSync(at(file), text);
   expect([
     await drillbook(
@@ -154,9 +154,9 @@ export default defineDrill({ title: "t", cluster: etcd(), fault: loseMajority({ 
   expect(terminal().out().split("roles/rejoin/defaults/main.yml:\n- line 1, wipe: false\n")).toHaveLength(3);
 });
 
-test("lists the TODOs of a drafted application", async () => {
+test("lists the TODOs of a new application", async () => {
   writeFileSync(at("r.sh"), "kubectl exec deploy/db -- psql -f /dump.sql\n");
-  await drillbook("init", "r.sh", "--platform=kind", "--fault=volume-lost", "--backup=none");
+  await drillbook("init", "r.sh", "--platform=kind", "--members=1", "--fault=volume-lost", "--backup=none");
 
   expect(terminal().out()).toMatch(/drills\/r\/drill\.ts:\d+: TODO: return the id of every row/);
   expect(terminal().out()).not.toContain("To run the drill:");

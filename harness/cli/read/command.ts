@@ -1,7 +1,8 @@
 /** The arguments, output formats and exit codes of `read`. */
-import type { DraftChoices, PlanPrompts } from "../../runbook/draft/index.ts";
+import type { SkeletonChoices } from "../../runbook/skeleton/index.ts";
 import type { CatalogueEntry } from "../../runner/load/catalogue.ts";
 import type { Project } from "./project.ts";
+import type { Prompts } from "./prompts.ts";
 import { toAnnotation, toJson, toSarif } from "./formats.ts";
 import { writeText, type Terminal } from "../../runner/terminal/index.ts";
 import { printableJson, printableLines, type Diagnostic } from "../../core/index.ts";
@@ -19,9 +20,11 @@ export interface ReadArguments {
   readonly write: boolean;
   readonly accept?: boolean;
   /** With `write`: what the user has chosen for a new plan. */
-  readonly choices?: DraftChoices;
-  /** If set, the user is asked what is open, and then to confirm the plan. */
-  readonly prompts?: PlanPrompts | undefined;
+  readonly choices?: SkeletonChoices;
+  /** If set, the user completes the plan in an editor, and is then asked to confirm it. */
+  readonly prompts?: Prompts | undefined;
+  /** With `prompts`: what the user types to continue after leaving. Default: `read --accept`. */
+  readonly continueCommand?: string;
 }
 
 export const EXIT_MISTAKES = 1;

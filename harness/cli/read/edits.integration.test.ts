@@ -28,7 +28,6 @@ beforeEach(async () => {
 
 test.for([
   { from: "Owner: SRE", to: "Owner: DBA", steps: STEPS, printed: "Confirmed: r.md:2: Owner: DBA" },
-  { from: "## Restore", to: "## Bring it back", steps: STEPS, printed: '"Bring it back" is new' },
   { from: "## Rollback", to: "## Going back", steps: STEPS, printed: '"Going back" stays skipped' },
   { from: "Close the ticket.", to: "Tell the team.", steps: [RESTORE], printed: "Tell the team." },
 ])("needs only --accept after $from has become $to", async ({ from, printed, steps, to }) => {
@@ -37,6 +36,13 @@ test.for([
   expect(await drillbook("read", "r.md", "--accept")).toBe(0);
   expect(terminal().out()).toContain(printed);
   expect(currentPlan().steps).toEqual(steps);
+});
+
+test("asks for the machines again after their section has got another heading", async () => {
+  writeFileSync(at("r.md"), RUNBOOK.replace("## Restore", "## Restore on kv2"));
+
+  expect(await drillbook("read", "r.md", "--accept")).toBe(3);
+  expect(currentPlan().steps).toEqual([{ ...RESTORE, on: "?" }, STEPS[1]]);
 });
 
 test("asks about the new section if a skipped heading has gone", async () => {

@@ -14,7 +14,7 @@ export function formatMistake(mistake: Diagnostic): string {
   return `${file}:${line}: ${severity}: ${describeDiagnostic(mistake)} [${rule}]`;
 }
 
-/** Leaves out what only the drafter of plans needs. */
+/** Leaves out the fields that only Drillbook itself needs. */
 export function toJson({ file, fix, line, message, rule, severity, subject }: Diagnostic): Diagnostic {
   return { rule, severity, file, line, subject, message, fix };
 }

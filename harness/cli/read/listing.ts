@@ -123,7 +123,7 @@ function introductionOf(block: Block | undefined, { blocks }: Context): readonly
 }
 
 function hostsOf(planned: PlannedCommand, { env, source }: Context): string {
-  return withLogins(describeMachines(planned.on ?? "?", source, env), planned);
+  return withLogins(planned.on === null ? "?" : describeMachines(planned.on, source, env), planned);
 }
 
 function orderOf({ line }: PlannedCommand, { earlyStarts }: Context): string {

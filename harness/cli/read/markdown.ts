@@ -1,4 +1,5 @@
 /** `read` for a runbook that has a plan, or needs one. */
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import {
   warningList,
@@ -6,17 +7,16 @@ import {
   formatDiagnostic,
   listDiagnostics,
   plural,
+  printableLines,
   PROGRAM,
   withSeverity,
   type Diagnostic,
 } from "../../core/index.ts";
 import { loadDrillCode, runEnvOf, withSiteFiles, type Drill } from "../../drill/phases/index.ts";
 import {
-  download,
+  defaultPlanPath,
   isInVariant,
-  NotCachedError,
   parsePlan,
-  readSource,
   writtenCommandsOf,
   type Plan,
   type RunbookSource,
@@ -31,36 +31,78 @@ import { formatMistake } from "./formats.ts";
 import { findMistakesInMarkdown } from "./mistakes.ts";
 import { backupRunsOf, contentOf, departuresOf, planListing } from "./listing.ts";
 import { conclusionOf, uncheckedList } from "./conclusion.ts";
-import { needsAnswers, PlanEditor } from "./plan-editor.ts";
+import { editUntilValid } from "./edit-plan.ts";
+import { loadRunbookSource, needsAnswers, PlanEditor } from "./plan-editor.ts";
+import { untilCancelled, type Prompts } from "./prompts.ts";
 import { reviewInTerminal } from "./review.ts";
 import { todosOfDrill } from "./todos.ts";
 
 const UNCONFIRMED = { rule: "unconfirmed", severity: "question" } as const;
 
 /** How far a plan is from running. */
-type Status = "no-plan" | "mistaken" | "unanswered" | "backup-unanswered" | "unconfirmed" | "ready";
+type Status = "mistaken" | "unanswered" | "backup-unanswered" | "unconfirmed" | "ready";
 
 /** Edits the plan as the flags say, and prints it with its findings and questions. @returns the exit code. */
 export async function readMarkdown(context: ReadContext): Promise<number> {
+  const { command, entry, terminal } = context;
+  const { prompts } = command;
+  if (prompts === undefined || entry === null) return readUnasked(await loadPlan(context), context);
+
+  const continueCommand = command.continueCommand ?? `${PROGRAM} read ${command.file}${drillFlagOf(command)} --accept`;
+  const howToContinue = `The plan is saved, but not confirmed. To continue: ${continueCommand}`;
+
+  const readOrLeave = async (): Promise<number> => {
+    const exitCode = await readInTerminal(prompts, context);
+    if (exitCode === undefined) terminal.stdout.write(`\n${printableLines(howToContinue)}\n`);
+    return exitCode ?? EXIT_OPEN_QUESTIONS;
+  };
+  return untilCancelled(readOrLeave, terminal, howToContinue);
+}
+
+function drillFlagOf({ drill }: ReadArguments): string {
+  return drill === undefined ? "" : ` --drill ${drill}`;
+}
+
+/** Loads the runbook, its plan and its drill, and applies `--write`. */
+async function loadPlan(context: ReadContext): Promise<Reading> {
   const { command, entry, project } = context;
-  const loaded = await loadRunbookSource(command.file, project);
+  const source = await loadRunbookSource(command.file, project);
   const drill = entry && (await loadDrill(entry));
 
   const { diagnostics: backup, env } = loadBackupCode(drill, context);
 
-  const editor = new PlanEditor(loaded, drill, env, project);
-  if (command.write) editor.save(editor.draft(command.choices));
+  const editor = new PlanEditor(source, drill, env, project);
+  if (command.write) editor.complete(command.choices);
+  return { editor, drill, env, backup };
+}
 
-  const reading = { editor, drill, env, backup };
-  const { choices, prompts } = command;
-  if (prompts === undefined || env === null || !needsReview(editor, command)) {
-    const confirmed = command.accept === true ? await acceptUnasked(editor, project) : [];
-    return printPlan({ ...reading, confirmed }, "all", context);
-  }
+async function readUnasked(reading: Reading, context: ReadContext): Promise<number> {
+  const { editor } = reading;
+  if (editor.source.planText === null) return printWithoutPlan(reading, context);
+
+  const confirmed = context.command.accept === true ? await acceptUnasked(editor, context.project) : [];
+  return printPlan({ ...reading, confirmed }, "all", context);
+}
+
+/** @returns the exit code, or undefined if the user leaves without confirming the plan. */
+async function readInTerminal(prompts: Prompts, context: ReadContext): Promise<number | undefined> {
+  const { command, project } = context;
+
+  // The user may have left the editor with an error in the plan.
+  const planFile = /\.ya?ml$/.test(command.file) ? command.file : defaultPlanPath(command.file);
+  const hasPlan = existsSync(resolve(project.cwd, planFile));
+  if (hasPlan && !(await editUntilValid(planFile, context))) return undefined;
+
+  const reading = await loadPlan(context);
+  const { editor } = reading;
+  if (!needsReview(editor, command)) return readUnasked(reading, context);
+
+  await followTextChanges(editor, project);
+  editor.complete();
 
   const showPlan = async (): Promise<void> => void (await printPlan(reading, "plan", context));
-  await reviewInTerminal(editor, { prompts, env, choices, showPlan });
-  return printPlan(reading, "conclusion", context);
+  const isConfirmed = await reviewInTerminal(editor, { prompts, context, showPlan });
+  return isConfirmed ? printPlan(reading, "conclusion", context) : undefined;
 }
 
 /** `--accept` is confirmation enough for a new plan that the user has completed by hand. */
@@ -73,16 +115,28 @@ function needsReview(editor: PlanEditor, { accept }: ReadArguments): boolean {
   return needsAnswers(plan) || (source.plan.reviewed !== undefined && plan.unreviewed.length > 0);
 }
 
-/** @returns the lines that say what was confirmed. */
+async function followTextChanges(editor: PlanEditor, project: Project): Promise<void> {
+  if (!needsAnswers(editor.planOf())) return;
+
+  const { source } = editor;
+  const base = await lastCommitOf(source.planFile, project.cwd);
+  editor.followTextChanges(base === undefined ? null : await loadOldSource({ base }, source, project));
+}
+
+/** @returns the lines that say what was confirmed, and what must be answered again. */
 async function acceptUnasked(editor: PlanEditor, project: Project): Promise<readonly string[]> {
   const { source } = editor;
+  await followTextChanges(editor, project);
 
-  if (source.planText !== null && needsAnswers(editor.planOf())) {
-    const base = await lastCommitOf(source.planFile, project.cwd);
-    editor.followTextChanges(base === undefined ? null : await loadOldSource({ base }, source, project));
-  }
+  const plan = editor.planOf();
+  if (needsAnswers(plan)) return [];
 
-  const { questions = [], unreviewed = [] } = editor.accept() ?? {};
+  // The new text is recorded together with the `?`, so that the next --accept keeps the user's answer.
+  const changedSteps = editor.changedSteps();
+  editor.accept();
+  editor.resetMachines(changedSteps);
+
+  const { questions, unreviewed } = plan;
   const changed = source.plan.reviewed === undefined ? [] : unreviewed;
   const texts = changed.map(({ line, text }) => ({ ...UNCONFIRMED, file: source.file, line, message: text }));
   const renamed = Object.entries(editor.source.plan.skip ?? {}).filter(
@@ -92,6 +146,9 @@ async function acceptUnasked(editor: PlanEditor, project: Project): Promise<read
   return [
     ...[...questions, ...texts].map(formatConfirmed),
     ...renamed.map(([name]) => `The section "${name}" stays skipped, because only its heading has changed.`),
+    ...changedSteps.map(
+      ({ block }) => `${source.file}:${block.line}: The text of this step has changed, so its "on" is "?" again.`,
+    ),
   ];
 }
 
@@ -104,24 +161,45 @@ interface Reading {
   readonly confirmed?: readonly string[];
 }
 
+/** A runbook without a plan can still be linted. @returns the exit code. */
+async function printWithoutPlan({ drill, editor }: Reading, context: ReadContext): Promise<number> {
+  const { command } = context;
+  const { source } = editor;
+  const { file, planFile } = source;
+
+  const found = await findMistakesInMarkdown(source, [], drill);
+  const { checkedWith, mistakes } = found;
+  const changes = await changesOf(editor, context);
+
+  const { read } = await commandLinesFor(context);
+  const message = "The runbook has no plan yet. A plan says where each code block runs.";
+  const fix = `To create ${planFile}: ${read} --write`;
+  const noPlan = { rule: "no-plan", severity: "question", file, line: 1, message, fix } as const;
+
+  const unchecked = uncheckedList({ ...found, drill, warnings: [], commandCount: 0 });
+  const paragraphs = [changes ?? [], mistakes.map(formatMistake), unchecked, [formatDiagnostic(noPlan)]];
+  const json = { runbook: file, plannedCommands: [], unreviewed: [], changes, checkedWith };
+  await print({ diagnostics: [...mistakes, noPlan], paragraphs, json }, context);
+
+  if (failsOn(mistakes, command)) return EXIT_MISTAKES;
+
+  const isOnlyLinted = command.failOn !== undefined && command.accept !== true;
+  return isOnlyLinted ? 0 : EXIT_OPEN_QUESTIONS;
+}
+
 /** @returns the exit code. */
 async function printPlan(reading: Reading, part: "all" | "conclusion" | "plan", context: ReadContext): Promise<number> {
   const { backup, confirmed = [], drill, editor, env } = reading;
-  const { command, project } = context;
-
-  const hasPlan = editor.source.planText !== null;
-  if (!hasPlan) editor.preview(editor.draft());
+  const { command } = context;
 
   const { source } = editor;
   const { file } = source;
   const plan = editor.planOf();
   const warnings = [...todosOfDrill(context), ...withSeverity(backup, "warning"), ...plan.warnings];
   const questions = [...withSeverity(backup, "question"), ...plan.questions];
-  const status = hasPlan ? statusOf(plan, backup) : "no-plan";
+  const status = statusOf(plan, backup);
 
-  const old = await loadOldSource(command, source, project);
-  const changes =
-    old && withinLimits(file, () => diffItems(contentOf(old, editor.planOf(old)), contentOf(source, plan)));
+  const changes = await changesOf(editor, context);
 
   const found = await findMistakesInMarkdown(source, plan.plannedCommands, drill);
   const { checkedWith, mistakes } = found;
@@ -138,7 +216,7 @@ async function printPlan(reading: Reading, part: "all" | "conclusion" | "plan", 
   const listing = [...backupRunsOf(drill), file, ...withinLimits(file, () => planListing(plan, source, drill, env))];
   const body = [
     changes?.length === 0 ? ["No command and no paragraph has changed."] : (changes ?? listing),
-    [...departuresOf(commands, source), ...skippedSectionHint(command, source)],
+    departuresOf(commands, source),
     mistakes.map(formatMistake),
     confirmed,
     unconfirmedList(plan, source),
@@ -159,7 +237,17 @@ async function printPlan(reading: Reading, part: "all" | "conclusion" | "plan", 
   };
   await print({ diagnostics, paragraphs, json }, context);
 
-  return failsOn(mistakes, command) ? EXIT_MISTAKES : exitCodeOf(status, command);
+  return failsOn(mistakes, command) ? EXIT_MISTAKES : exitCodeOf(status);
+}
+
+/** What differs from the version that the command line names. Null if it names none. */
+async function changesOf(editor: PlanEditor, { command, project }: ReadContext): Promise<readonly string[] | null> {
+  const { source } = editor;
+  const old = await loadOldSource(command, source, project);
+  if (old === null) return null;
+
+  const contentOfVersion = (version: RunbookSource) => contentOf(version, editor.planOf(version));
+  return withinLimits(source.file, () => diffItems(contentOfVersion(old), contentOfVersion(source)));
 }
 
 /** The drill of a Markdown runbook may take its backup with a script or a playbook. */
@@ -183,12 +271,9 @@ function statusOf(plan: Plan, backup: readonly Diagnostic[]): Status {
   return plan.questions.length + plan.unreviewed.length > 0 ? "unconfirmed" : "ready";
 }
 
-function exitCodeOf(status: Status, { accept, failOn }: ReadArguments): number {
+function exitCodeOf(status: Status): number {
   if (status === "mistaken") return EXIT_USAGE;
-
-  // A runbook without a plan can be linted.
-  const isOnlyLinted = status === "no-plan" && failOn !== undefined && accept !== true;
-  return status === "ready" || isOnlyLinted ? 0 : EXIT_OPEN_QUESTIONS;
+  return status === "ready" ? 0 : EXIT_OPEN_QUESTIONS;
 }
 
 /** What the user types to read the runbook again, and to run it. */
@@ -209,11 +294,9 @@ async function commandLinesFor({ command, entry, terminal }: ReadContext): Promi
 
 function nextStep(status: Exclude<Status, "ready">, { planFile }: RunbookSource, { read }: CommandLines): string {
   switch (status) {
-    case "no-plan":
-      return `This is a guess, because the runbook has no plan yet. A plan says where each code block runs. To save this draft as ${planFile}: ${read} --write`;
     case "mistaken":
     case "unanswered":
-      return `To answer these questions, run this in a terminal: ${read} --accept\nYou can also edit ${planFile} first. --write adds missing entries to it.`;
+      return `Answer these questions in ${planFile}. --write adds missing entries to it. Then confirm the plan: ${read} --accept`;
     case "backup-unanswered":
       return `Edit "backup" in drill.ts to answer these questions. Then run: ${read}`;
     case "unconfirmed":
@@ -223,14 +306,6 @@ function nextStep(status: Exclude<Status, "ready">, { planFile }: RunbookSource,
 
 function formatConfirmed(question: Diagnostic): string {
   return `Confirmed: ${formatDiagnostic({ ...question, fix: undefined })}`;
-}
-
-/** `init` has guessed which sections are the recovery, unless the user has named one. */
-function skippedSectionHint({ choices }: ReadArguments, { file, plan }: RunbookSource): readonly string[] {
-  const isGuessed = choices !== undefined && choices.section === undefined;
-  if (!isGuessed || plan.skip === undefined) return [];
-
-  return [`To drill a skipped section instead: ${PROGRAM} init "${file}#HEADING"`];
 }
 
 function unconfirmedList({ unreviewed }: Plan, { file, plan }: RunbookSource): readonly string[] {
@@ -274,17 +349,4 @@ async function loadOldSource(
 
   const [planText, text] = await textsAt(base, [source.planFile, source.file], project.cwd);
   return { ...source, text: text ?? "", ...(planText && parsePlan(source.planFile, planText)) };
-}
-
-async function loadRunbookSource(file: string, project: Project): Promise<RunbookSource> {
-  const nameOf = (path: string): string => project.nameOf(path);
-  const load = (path: string): string => project.read(path);
-
-  try {
-    return withinLimits(file, () => readSource(resolve(project.cwd, file), nameOf, load));
-  } catch (error) {
-    if (!(error instanceof NotCachedError)) throw error;
-    await download(error.address);
-    return loadRunbookSource(file, project);
-  }
 }

@@ -3,14 +3,7 @@ import { pinnedVersions, type Platform } from "../../sandbox/cluster/index.ts";
 import type { Diagnostic } from "../../core/index.ts";
 import { fetchHelpTexts, type Drill } from "../../drill/phases/index.ts";
 import { checkCommands } from "../../analysis/measure/index.ts";
-import {
-  dependsOnVersion,
-  findEtcdCalls,
-  findEtcdCallsInProse,
-  lint,
-  type DrillFacts,
-  type EtcdCall,
-} from "../../runbook/draft/index.ts";
+import { dependsOnVersion, findEtcdCalls, lint, type DrillFacts, type EtcdCall } from "../../runbook/lint/index.ts";
 import {
   callsIn,
   findMissingImports,
@@ -50,7 +43,7 @@ export async function findMistakesInMarkdown(
     const calls = commands.flatMap(({ line, text: written }) =>
       callsIn({ line, text: plannedByLine.get(line) ?? written }),
     );
-    return [...findEtcdCalls({ file, calls }), ...findEtcdCallsInProse(text, file)];
+    return findEtcdCalls({ file, calls });
   });
   const mistakes = withinLimits(file, () => lint(text, file, blocks, plannedCommands, factsOf(drill)));
 

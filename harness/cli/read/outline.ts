@@ -1,7 +1,6 @@
 /** Loads a runbook of any form, as far as `init` and `read` need it before there is a drill. */
 import { resolve } from "node:path";
-import { outlineOf, type Outline } from "../../runbook/draft/index.ts";
-import { formOf, loadCode, type Code } from "../../runbook/index.ts";
+import { blocksOf, formOf, loadCode, type Block, type Code } from "../../runbook/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 
 export interface OutlinedRunbook {
@@ -10,7 +9,8 @@ export interface OutlinedRunbook {
   readonly text: string;
   /** Undefined for Markdown. */
   readonly code: Code | undefined;
-  readonly outline: Outline;
+  /** Empty for code. */
+  readonly blocks: readonly Block[];
 }
 
 export function loadOutline(file: string, text: string, cwd: string): OutlinedRunbook {
@@ -18,6 +18,6 @@ export function loadOutline(file: string, text: string, cwd: string): OutlinedRu
 
   return withinLimits(file, () => {
     const code = formOf(path) === null ? undefined : loadCode(path, file);
-    return { file, text, code, outline: outlineOf(file, text, code) };
+    return { file, text, code, blocks: code === undefined ? blocksOf(text, file) : [] };
   });
 }

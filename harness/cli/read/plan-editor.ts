@@ -1,12 +1,33 @@
 import { basename, dirname, resolve } from "node:path";
+import { stringify } from "yaml";
 import { schemaComment } from "../../core/index.ts";
 import { drillPlan, type Drill } from "../../drill/phases/index.ts";
-import { acceptPlan, draftPlan, followTextChanges, type DraftChoices } from "../../runbook/draft/index.ts";
-import { parsePlan, resolvePlan, type Plan, type RunbookSource, type RunEnv } from "../../runbook/index.ts";
+import {
+  changedStepsOf,
+  download,
+  NotCachedError,
+  parsePlan,
+  readSource,
+  resolvePlan,
+  WORKSTATION_ROLE,
+  type ChangedStep,
+  type Plan,
+  type Question,
+  type RunbookSource,
+  type RunEnv,
+} from "../../runbook/index.ts";
+import {
+  acceptPlan,
+  completeSkeleton,
+  followTextChanges,
+  resetMachines,
+  type SkeletonChoices,
+} from "../../runbook/skeleton/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
+import { hasFeature } from "../../sandbox/cluster/index.ts";
 import type { Project } from "./project.ts";
 
-/** A runbook, whose plan is drafted, answered and confirmed. */
+/** A runbook, whose plan is written, answered and confirmed. */
 export class PlanEditor {
   readonly #drill: Drill | null;
   readonly #env: RunEnv | null;
@@ -26,48 +47,86 @@ export class PlanEditor {
     );
   }
 
-  /** Returns the plan's text with what it lacks. */
-  draft(choices?: DraftChoices): string {
-    const { file, planFile } = this.source;
-    const planText = withinLimits(file, () =>
-      draftPlan(this.source, basename(file), this.#env, (source) => this.planOf(source), choices),
-    );
+  /** Writes the plan's skeleton, or adds what the plan lacks. */
+  complete(choices?: SkeletonChoices): void {
+    const { file, planFile, planText } = this.source;
+    const source = planText === null ? this.#withPlan(emptyPlanFor(file, planFile, this.#project)) : this.source;
 
-    if (this.source.plan.steps !== undefined) return planText;
-
-    const comment = `#${schemaComment("plan", dirname(resolve(this.#project.cwd, planFile)))}\n`;
-    return planText.includes(comment) ? planText : comment + planText;
+    const options = { ...choices, env: this.#env, onlyMachine: this.#onlyMachine() };
+    this.#save(withinLimits(file, () => completeSkeleton(source, options)));
   }
 
-  /** Goes on with this plan, without writing it. */
-  preview(planText: string): void {
-    this.source = { ...this.source, ...parsePlan(this.source.planFile, planText) };
-  }
-
-  save(planText: string): void {
-    this.preview(planText);
-    this.#project.write(this.source.planFile, planText);
+  /** Reads the plan again, after the user has edited it. @param file as the command line names the runbook. */
+  async reload(file: string): Promise<void> {
+    this.source = await loadRunbookSource(file, this.#project);
   }
 
   /** Adapts the plan to the changed text, unless that leaves a question open. */
   followTextChanges(committed: RunbookSource | null): void {
-    const { file, planFile } = this.source;
-    const planText = withinLimits(file, () => followTextChanges(this.source, committed));
-
-    const adapted = { ...this.source, ...parsePlan(planFile, planText) };
+    const adapted = this.#withPlan(withinLimits(this.source.file, () => followTextChanges(this.source, committed)));
     if (!needsAnswers(this.planOf(adapted))) this.source = adapted;
   }
 
-  /** Confirms the text, unless a question needs an answer first. @returns the plan as it was before, if it did. */
-  accept(): Plan | undefined {
-    const plan = this.planOf();
-    if (this.source.planText === null || needsAnswers(plan)) return undefined;
+  /** The steps that may have moved to another machine since the plan was confirmed. */
+  changedSteps(): readonly ChangedStep[] {
+    const steps = withinLimits(this.source.file, () => changedStepsOf(this.source, this.planOf().plannedCommands));
+    return steps.filter(({ entries }) => entries.some(({ on }) => on !== this.#onlyMachine()));
+  }
 
-    this.save(acceptPlan(this.source.planText, plan));
-    return plan;
+  resetMachines(steps: readonly ChangedStep[]): void {
+    this.#save(resetMachines(this.source.planText ?? "", steps));
+  }
+
+  /** Confirms the runbook's text as it stands. Call it only if no question needs an answer. */
+  accept(): void {
+    this.#save(acceptPlan(this.source.planText ?? "", this.planOf()));
+  }
+
+  /** The machine of a cluster of one, or the workstation if the members are pods. */
+  #onlyMachine(): string | undefined {
+    if (this.#drill === null || this.#env === null) return undefined;
+    if (!hasFeature(this.#drill.platform, "machines")) return WORKSTATION_ROLE;
+
+    // An application is as likely to be restored from the workstation as from the node.
+    const [node, secondNode] = this.#env.nodes;
+    return secondNode === undefined && this.#drill.application === undefined ? node : undefined;
+  }
+
+  #withPlan(planText: string): RunbookSource {
+    return { ...this.source, ...parsePlan(this.source.planFile, planText) };
+  }
+
+  #save(planText: string): void {
+    this.source = this.#withPlan(planText);
+    this.#project.write(this.source.planFile, planText);
   }
 }
 
-export function needsAnswers({ questions }: Plan): boolean {
-  return questions.some(({ topic }) => topic !== "review");
+/** The text of a plan that only names its schema and its runbook, which is in the same directory. */
+export function emptyPlanFor(runbook: string, planFile: string, project: Project): string {
+  const comment = schemaComment("plan", dirname(resolve(project.cwd, planFile)));
+  return `#${comment}\n\n${stringify({ runbook: basename(runbook) })}`;
+}
+
+/** The questions that `--accept` does not settle. */
+export function openQuestionsOf({ questions }: Plan): readonly Question[] {
+  return questions.filter(({ topic }) => topic !== "review");
+}
+
+export function needsAnswers(plan: Plan): boolean {
+  return openQuestionsOf(plan).length > 0;
+}
+
+/** Loads a runbook and its plan, given the path of either. Downloads a runbook from the web if necessary. */
+export async function loadRunbookSource(file: string, project: Project): Promise<RunbookSource> {
+  const nameOf = (path: string): string => project.nameOf(path);
+  const load = (path: string): string => project.read(path);
+
+  try {
+    return withinLimits(file, () => readSource(resolve(project.cwd, file), nameOf, load));
+  } catch (error) {
+    if (!(error instanceof NotCachedError)) throw error;
+    await download(error.address);
+    return loadRunbookSource(file, project);
+  }
 }

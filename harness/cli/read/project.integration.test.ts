@@ -111,6 +111,7 @@ test.each(["../elsewhere", "ignored"])("reads a named runbook in %s, with its pl
   write(`${folder}/r.md`, markdown("ls"));
 
   expect(await drillbook(`read ${folder}/r.md --write`)).toBe(3);
+  write(`${folder}/r.plan.yaml`, readFileSync(at(`${folder}/r.plan.yaml`), "utf8").replace('on: "?"', "on: n1"));
   expect(await drillbook(`read ${folder}/r.md --accept`)).toBe(0);
 });
 
@@ -142,9 +143,9 @@ const FORGERY = 'echo "\u001b[2J\u009b2J##[error]forged\n::warning::forged"';
 test.each([
   "init r.md",
   `init r.md ${CHOICES}`,
-  "read r.md",
-  "read r.md --format=github",
-  "read r.md --format=json",
+  "read r.md --write",
+  "read r.md --write --format=github",
+  "read r.md --write --format=json",
   "read bad.plan.yaml",
 ])("prints no workflow command or terminal escape from the text in %s", async (command) => {
   write("r.md", markdown(`watch kubeadm ${FORGERY}`));

@@ -21,7 +21,8 @@ test("keeps answers and comments with --write, and accepts only an answered plan
   writeFileSync(at("r.plan.yaml"), "runbook: r.md\nvalues:\n  <mode>: 0700 # mine\n");
   expect([await drillbook("read", "r.md", "--write"), await drillbook("read", "r.md", "--accept")]).toEqual([3, 3]);
   expect(readFileSync(at("r.plan.yaml"), "utf8")).toContain('<mode>: 0700 # mine\n  <file>: "?"');
-  edit("r.plan.yaml", '"?"', "a");
+  edit("r.plan.yaml", '<file>: "?"', "<file>: a");
+  edit("r.plan.yaml", 'on: "?"', "on: workstation");
   expect([await drillbook("read", "r.md"), await drillbook("read", "r.plan.yaml", "--accept")]).toEqual([3, 0]);
   expect(terminal().out()).toMatch(/on workstation\n +3 +chmod 0700 a/);
 });
@@ -49,14 +50,37 @@ test("asks to confirm changed prose, but not a changed command", async () => {
   expect(terminal().out()).toContain("r.md:1: On all nodes:");
 });
 
-test("does not accept a plan after the text has named another host", async () => {
+test("resets a machine once after the text above its block has changed", async () => {
   writeFileSync(at("r.md"), `On each node:\n${sh("sync")}`);
-  writeFileSync(at("r.plan.yaml"), "runbook: r.md\nsteps: [{ block: sync, on: each member }]");
+  writeFileSync(at("r.plan.yaml"), "runbook: r.md\nsteps:\n  - { block: sync, on: each member }");
   expect(await drillbook("read", "r.md", "--accept")).toBe(0);
 
   edit("r.md", "each node", "etcd-a only");
+  expect([await drillbook("read", "r.md", "--accept"), await drillbook("read", "r.md", "--accept")]).toEqual([3, 3]);
+  expect(readFileSync(at("r.plan.yaml"), "utf8")).toContain('{ block: sync, on: "?" } # was "on: each member"');
+
+  edit("r.plan.yaml", '"?"', "n1");
+  expect(await drillbook("read", "r.md", "--accept")).toBe(0);
+});
+
+test("gives no reason for an entry after two steps were swapped", async () => {
+  writeFileSync(at("r.md"), sh("sync") + sh("date"));
+  writeFileSync(at("r.plan.yaml"), "runbook: r.md\nsteps: [{ block: sync, on: n1 }, { block: date, on: n1 }]");
+  await drillbook("read", "r.md", "--accept");
+  const confirmed = readFileSync(at("r.plan.yaml"), "utf8");
+
+  writeFileSync(at("r.md"), sh("date") + sh("sync"));
+
   expect(await drillbook("read", "r.md", "--accept")).toBe(3);
-  expect(terminal().out()).toContain('r.md:3: The text says "On etcd-a only"');
+  expect(readFileSync(at("r.plan.yaml"), "utf8")).toBe(confirmed);
+});
+
+test("only lints a runbook that has no plan", async () => {
+  writeFileSync(at("r.md"), `On n1:\n${sh("tool –w")}`);
+
+  expect(await drillbook("read", "r.md")).toBe(3);
+  expect(terminal().out()).toMatch(/\[typographic-dash\][^]*no plan yet.*--write/);
+  expect(terminal().out()).not.toContain("n1");
 });
 
 test("names the schema in a new plan, relative to its folder", async () => {
@@ -154,7 +178,7 @@ test.each([
   ["many options of oc rsh", `oc rsh${" -n".repeat(80)} -`],
   ["many hosts in a comment", `# ${"etcd01, ".repeat(60)}and so on\nls`],
   ["a machine named like a property of Object", "constructor$ ls"],
-])("drafts an entry for a block with %s", async (_name, command) => {
+])("writes an entry for a block with %s", async (_name, command) => {
   writeFileSync(at("r.md"), sh(command));
   writeFileSync(at("r.plan.yaml"), "runbook: r.md");
 

@@ -26,7 +26,7 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
   const { cwd } = terminal;
   if (command.write && command.accept === true) {
     throw badInput(
-      "You can't combine --write and --accept. Review the draft from --write first, then confirm it with --accept.",
+      "You can't combine --write and --accept. Fill in the plan from --write first, then confirm it with --accept.",
     );
   }
 

@@ -1,4 +1,4 @@
-/** A drill with a TODO comment, such as a draft with an application, is not ready although it loads. */
+/** A drill with a TODO comment, such as a new one with an application, is not ready although it loads. */
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import type { Diagnostic } from "../../core/index.ts";

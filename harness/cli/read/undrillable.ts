@@ -1,23 +1,23 @@
 /** `read` for a runbook whose platform Drillbook does not support. */
 import { EXIT_USAGE, formatDiagnostic } from "../../core/index.ts";
-import { whyNotDrillable } from "../../runbook/draft/index.ts";
+import { whyNotDrillable } from "../../runbook/lint/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import { EXIT_MISTAKES, failsOn, print, type ReadContext } from "./command.ts";
 import { formatMistake } from "./formats.ts";
 import { findMistakesInCode, findMistakesInMarkdown } from "./mistakes.ts";
 import { loadOutline } from "./outline.ts";
 
-/** Says so, prints the runbook's mistakes, and drafts nothing. @returns the exit code; undefined for any other runbook. */
+/** Says so, prints the runbook's mistakes, and writes no plan. @returns the exit code; undefined for any other runbook. */
 export async function readUndrillable(text: string, context: ReadContext): Promise<number | undefined> {
   const { accept = false, failOn, file, write } = context.command;
-  const { code, outline } = loadOutline(file, text, context.terminal.cwd);
-  const refusal = withinLimits(file, () => whyNotDrillable(file, outline));
+  const runbook = loadOutline(file, text, context.terminal.cwd);
+  const refusal = withinLimits(file, () => whyNotDrillable(runbook));
   if (refusal === undefined) return undefined;
 
   const { checkedWith, mistakes } =
-    code === undefined
+    runbook.code === undefined
       ? await findMistakesInMarkdown({ file, text }, [], null)
-      : await findMistakesInCode(code, context.project, null);
+      : await findMistakesInCode(runbook.code, context.project, null);
 
   const paragraphs = [[formatDiagnostic(refusal)], mistakes.map(formatMistake)];
   await print({ diagnostics: [...mistakes, refusal], paragraphs, json: { runbook: file, checkedWith } }, context);

@@ -1,4 +1,4 @@
-/** Recognizes diagnostic commands, which only read state. Used for drafts and advice, never to decide what runs. */
+/** Recognizes diagnostic commands, which only read state. Used for advice, never to decide what runs. */
 import { posix } from "node:path";
 import { argumentsOf, hasSubcommand, leadingCall, sshOperands, wordsOf } from "./calls.ts";
 import { parseCommand, type Command } from "./split.ts";
@@ -29,14 +29,14 @@ export function isDiagnosticCommand(command: Pick<Command, "text">): boolean {
 }
 
 /** Whether the command's exit code is only an answer, such as "not running". */
-export function isStatusQuery({ text }: Pick<Command, "text">): boolean {
+function isStatusQuery({ text }: Pick<Command, "text">): boolean {
   if (/[;&]/.test(text)) return false;
 
   const [program = "", action] = leadingCall(text);
   return program === "systemctl" ? action === "status" : ["pgrep", "pidof", "journalctl"].includes(program);
 }
 
-export function asksCluster(command: Pick<Command, "text">): boolean {
+function asksCluster(command: Pick<Command, "text">): boolean {
   const { text } = command;
   const callsClient = argumentsOf(["curl", ...READING_SUBCOMMANDS.keys()], text).length > 0;
   return callsClient && isReadOnly(command) && !runsScript(text) && !text.includes("snapshot status");

@@ -1,6 +1,6 @@
-/** Finds the files that commands save and restore. It reads text, so it serves only questions and drafts. */
+/** Finds the files that commands save and restore. It reads text, so it serves only questions and notes. */
 import { argumentsOf, asksForHelp } from "./calls.ts";
-import { copiesDqlite, mayRestoreDqlite } from "./dqlite-backups.ts";
+import { copiesDqlite } from "./dqlite-backups.ts";
 import { withoutMessages } from "./messages.ts";
 import { PLACEHOLDER, syntaxNodes } from "./split.ts";
 
@@ -19,11 +19,6 @@ export function usesSnapshot(verb: Verb, command: string): boolean {
 /** Whether the command saves a snapshot, or copies the store's data in another way. */
 export function copiesData(command: string): boolean {
   return usesSnapshot("save", command) || command.includes("snap/db") || copiesDqlite(command);
-}
-
-/** Whether the command may restore the kind of backup that `save` takes. */
-export function mayRestoreBackupOf(save: string, command: string): boolean {
-  return usesSnapshot("restore", command) || (mayRestoreDqlite(command) && copiesDqlite(save));
 }
 
 /** Whether the command brings files from an archive or from other storage. */

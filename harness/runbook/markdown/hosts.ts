@@ -44,12 +44,6 @@ export function looksLikeHost(phrase: string): boolean {
   return /^[\w.-]+$/.test(phrase) && /[\d.-]/.test(phrase);
 }
 
-/** Whether the runbook has this word, and means a host by it. */
-export function namesHost(word: string, runbook: { readonly file: string; readonly text: string }): boolean {
-  const wholeName = new RegExp(String.raw`(?<![\w.-])${RegExp.escape(word)}(?![\w-])`);
-  return hostsOf(runbook).names.includes(word) || (looksLikeHost(word) && wholeName.test(runbook.text));
-}
-
 export function isAddress(host: string): boolean {
   return /^[\d.]+$/.test(host);
 }

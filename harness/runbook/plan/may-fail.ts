@@ -4,7 +4,7 @@ import { memoize } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import { isDiagnosticCommand } from "../commands/diagnostic.ts";
 import { blocksOf } from "../markdown/markdown.ts";
-import { UNANSWERED, type Entry, type PlanFile, type PlanPath, type RunbookSource } from "./plan-file.ts";
+import { type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { quoteOf } from "./quotes.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 
@@ -31,13 +31,6 @@ export function ownEntryOf(planned: PlannedCommand, source: RunbookSource): OwnE
   if (!isShared || command === undefined) return { entry, path, isNew: false };
 
   return { entry: { command: quoteOf(command, commands) }, path, isNew: true };
-}
-
-/** The path of each `mayFail: "?"`. */
-export function unansweredMayFailsIn(plan: PlanFile): readonly PlanPath[] {
-  return (["before", "steps"] as const).flatMap((list) =>
-    (plan[list] ?? []).flatMap(({ mayFail }, index) => (mayFail === UNANSWERED ? [[list, index, "mayFail"]] : [])),
-  );
 }
 
 /** The command's own entry with `mayFail`, as one line of YAML. Undefined if the plan has decided how it must end. */

@@ -79,11 +79,9 @@ const ENTRY = z
       .describe(
         "With `failure`, the block's last command must fail. With `success`, Drillbook runs the command even if a file or program that it needs appears to be missing.",
       ),
-    mayFail: z
-      .union([YAML_BOOLEAN, z.literal(UNANSWERED)], "expected true or false.")
-      .describe(
-        "Continues the runbook if the command fails, so the drill can still pass. This does not apply if the command could not be started or was killed.",
-      ),
+    mayFail: YAML_BOOLEAN.describe(
+      "Continues the runbook if the command fails, so the drill can still pass. This does not apply if the command could not be started or was killed.",
+    ),
     readOnly: YAML_BOOLEAN.describe(
       "Marks a diagnostic command. Drillbook does not attribute changes by concurrent steps to it.",
     ),

@@ -101,6 +101,8 @@ function planEntry(located: LocatedEntry, context: Context): void {
       context,
     );
   } else if (block.commands.length === 0 && located.parts.length === 0) {
+    // A `?` is a question already, and its answer is usually to skip the block.
+    if (entry.on === UNANSWERED) return;
     context.questions.push(ask("block-without-command", locationIn(context.source, path), { blockLine: block.line }));
   } else {
     planCommands(block, located, context);

@@ -259,14 +259,6 @@ const WORDINGS = {
     ({ lines: [line], quote }) => `Where does "${quote}"${line === undefined ? "" : ` (line ${line})`} run?`,
     ({ known }) => `${chooseMachines(known)} If a reader would not run it, replace "on" with "skip: REASON".`,
   ),
-  "unanswered-may-fail": about<Lines>(
-    "answer",
-    ({ lines }) =>
-      lines.length === 1
-        ? `Line ${lines.join()} is a diagnostic command. Would you continue if it fails?`
-        : `Lines ${lines.join(", ")} are diagnostic commands. Would you continue if they fail?`,
-    'Set each "mayFail" to true or false.',
-  ),
   "unanswered-run": about<Quote>(
     "answer",
     ({ quote }) => `Which command should the drill run for "${quote}"?`,

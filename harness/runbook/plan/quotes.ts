@@ -1,13 +1,12 @@
 /** Chooses the quote with which a plan's entry refers to a part of the runbook. */
 import type { Command } from "../commands/split.ts";
-import { hasQuote, stripMarkup, type Block } from "../markdown/blocks.ts";
+import { hasQuote, stripMarkup } from "../markdown/blocks.ts";
 
 const MAX_CHARACTERS_PER_WORD = 12;
 
 /** Returns words that only this command of the block has. */
-export function quoteOf(command: Command, commands: readonly Command[], prefersComment = false): string {
+export function quoteOf(command: Command, commands: readonly Command[]): string {
   const candidates = [
-    prefersComment ? command.comment : "",
     shortQuote(command.text),
     shortQuote(command.text, 8),
     /--name[= ]\S+/.exec(command.text)?.[0] ?? "",
@@ -26,11 +25,4 @@ export function shortQuote(text: string, wordCount = 4): string {
 
   const firstWords = command.split(" ").slice(0, wordCount).join(" ");
   return firstWords.slice(0, wordCount * MAX_CHARACTERS_PER_WORD).replace(/[\s,:]+$/, "");
-}
-
-/** Returns words that only this paragraph has, if possible from `sentence`. Undefined if another has its whole text. */
-export function paragraphQuoteOf(paragraph: Block, sentence: string, blocks: readonly Block[]): string | undefined {
-  const isUnique = (words: string): boolean =>
-    blocks.filter(({ kind, text }) => kind === "text" && hasQuote(text, words)).length === 1;
-  return [shortQuote(sentence), sentence, stripMarkup(paragraph.text)].find(isUnique);
 }

@@ -12,7 +12,7 @@ import { checkPlannedCommand, type CommandInContext } from "./check-planned-comm
 import { checkSavedOutputs } from "./check-saved-outputs.ts";
 import { checkRestore } from "./check-snapshots.ts";
 import { quoteIn } from "./locate-entries.ts";
-import { ownEntryOf, unansweredMayFailsIn } from "./may-fail.ts";
+import { ownEntryOf } from "./may-fail.ts";
 import { UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { buildPlan, type Plan } from "./plan.ts";
 import {
@@ -46,7 +46,7 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
   const unanswered = unansweredIn(source.plan, [], { source, env, plannedCommands: checked }).filter(
     ({ path }) => !withoutEffect.some((refusal) => refusal.path?.join() === path?.join()),
   );
-  const found = [...unanswered, ...unansweredDiagnostics(plannedCommands, source), ...plan.questions, ...withoutEffect];
+  const found = [...unanswered, ...plan.questions, ...withoutEffect];
 
   if (env !== null) {
     found.push(...running.flatMap((planned) => unknownChoices(planned, env, locationIn(source, planned.path))));
@@ -153,28 +153,17 @@ function withoutDuplicates(questions: readonly Question[]): readonly Question[] 
   return [...groups.values()].flatMap((duplicates) => duplicates.slice(0, 1));
 }
 
-/** One question stands for every `mayFail: "?"`. */
-function unansweredDiagnostics(plannedCommands: readonly PlannedCommand[], source: RunbookSource): readonly Question[] {
-  const [path] = unansweredMayFailsIn(source.plan);
-  if (path === undefined) return [];
-
-  const lines = unique(plannedCommands.filter(({ entry }) => entry.mayFail === UNANSWERED).map(({ line }) => line));
-  return [ask("unanswered-may-fail", locationIn(source, path), { lines })];
-}
-
 interface Context {
   readonly source: RunbookSource;
   readonly env: RunEnv | null;
   readonly plannedCommands: readonly PlannedCommand[];
 }
 
-/** Asks for each other `?` in the plan. */
+/** Asks for each `?` in the plan. */
 function unansweredIn(value: unknown, path: PlanPath, context: Context): readonly Question[] {
   if (typeof value !== "object" || value === null) return [];
 
   return Object.entries(value).flatMap(([key, field]) => {
-    if (key === "mayFail") return [];
-
     const fieldPath = [...path, Array.isArray(value) ? Number(key) : key];
     if (field !== UNANSWERED) return unansweredIn(field, fieldPath, context);
 

@@ -1,7 +1,7 @@
 /** Notices changes in what a plan does not run: prose, comments, sample output, and replaced or skipped commands. */
 import { hash } from "node:crypto";
 import { diff } from "node:util";
-import { sectionOf, type Block } from "../markdown/blocks.ts";
+import { BULLET, sectionOf, type Block } from "../markdown/blocks.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import { ask, locationIn, type Question } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
@@ -27,8 +27,17 @@ interface Item extends Unreviewed {
 /** Marks the digest of lines that may be output. */
 const OUTPUT_MARK = "~";
 
-/** The target of a link, which shows no text. */
-const HTML_ANCHOR = /^<a\s[^<>]*>\s*(?:<\/a>)?$/i;
+/** Stands for a block that has only commands that run. */
+const NO_TEXT = "A code block is new here, or has moved.";
+
+/** Text that cannot describe a step: an image, a link within the page, its target, and a generated table of contents. */
+const NAVIGATION_AND_IMAGES = [
+  /\[!\[[^\]]*\]\([^)]*\)\]\([^)]*\)/g,
+  /!\[[^\]]*\](?:\([^)]*\)|\[[^\]]*\])|<img\s[^<>]*>/gi,
+  /\[[^\]]*\]\(#[^)]*\)/g,
+  /<a\s[^<>]*>\s*(?:<\/a>)?/gi,
+  /\[+_?toc_?\]+/gi,
+];
 
 /** Compares the unskipped blocks with the plan's `reviewed`. A new section and new output are questions. */
 export function review(
@@ -56,7 +65,8 @@ export function review(
       if (item.digest.startsWith(OUTPUT_MARK)) {
         questions.push(ask("new-output", locationIn(source, item.line), { output: item.text }));
       }
-      if (reviewed !== undefined || isProseOnly(item, blocks, plannedCommands)) unreviewed.push(item);
+      const needsReview = reviewed !== undefined || isProseOnly(item, blocks, plannedCommands);
+      if (needsReview && !isNavigationOrImage(item.block)) unreviewed.push(item);
     }
     if (removedCount > added.length) unreviewed.push({ line, text: `Text was removed from "${section}".` });
   }
@@ -71,6 +81,46 @@ export function review(
     digests: Object.fromEntries([...sections].map(([section, items]) => [section, digestsOf(items).join(" ")])),
     unreviewed: unreviewed.map(({ line, text }) => ({ line, text })),
   };
+}
+
+/** Whether the block has nothing but images or the entries of a table of contents. */
+export function isNavigationOrImage({ kind, text }: Block): boolean {
+  const content = text.replace(BULLET, "");
+  const rest = NAVIGATION_AND_IMAGES.reduce((remaining, pattern) => remaining.replaceAll(pattern, ""), content);
+  return kind !== "code" && rest !== content && !/\p{L}/u.test(rest);
+}
+
+/**
+ * The confirmed digests of the whole page, and the current digest of each block, both without sample output. A digest
+ * also depends on the block's entry. If only that has changed, the block gets its confirmed digest.
+ */
+export function digestsToCompare(
+  blocks: readonly Block[],
+  plannedCommands: readonly PlannedCommand[],
+  reviewed: Readonly<Record<string, string>>,
+): { readonly old: readonly string[]; readonly current: ReadonlyMap<Block, string> } {
+  const known = new Map(Object.entries(reviewed));
+  const sections = Object.groupBy(blocks, sectionOf);
+  const current = new Map<Block, string>();
+
+  for (const block of Object.values(sections).flatMap((sectionBlocks = []) => sectionBlocks)) {
+    const digest = itemsOf(block, plannedCommands)[0]?.digest ?? "";
+    const confirmed = known.get(sectionOf(block))?.split(" ") ?? [];
+    const candidates = [digest, ...digestsUnderOtherEntries(block)];
+    current.set(block, candidates.find((candidate) => confirmed.includes(candidate)) ?? digest);
+  }
+
+  const old = Object.values(reviewed).flatMap((digests) => digests.split(" "));
+  return { old: old.filter((digest) => !digest.startsWith(OUTPUT_MARK)), current };
+}
+
+/** The digests of the block if nothing of it runs, and if all of it runs. */
+function digestsUnderOtherEntries(block: Block): readonly string[] {
+  const { commands, info, kind, text } = block;
+  if (kind !== "code") return [digestOf(text), digestOf(text, "step")];
+
+  const allLines = new Set(commands.map(({ line }) => line));
+  return [digestOf(text, info), digestOf(textAroundCommands(block, allLines) || NO_TEXT, info)];
 }
 
 function compare(oldDigests: string[], items: readonly Item[]): { added: readonly Item[]; removedCount: number } {
@@ -91,7 +141,6 @@ function digestsOf(items: readonly Item[]): string[] {
 /** Whether it is a paragraph or a comment that neither is a step nor introduces a command. A step may hide there. */
 function isProseOnly({ block }: Item, blocks: readonly Block[], plannedCommands: readonly PlannedCommand[]): boolean {
   if (block.kind === "code") return block.commands.length > 0 && /^\s*#.*(?:\n\s*\n|(?![^]))/m.test(block.text);
-  if (HTML_ANCHOR.test(block.text)) return false;
 
   const isLeadIn = blocks[blocks.indexOf(block) + 1]?.kind === "code";
   return block.kind === "text" && !isLeadIn && !isStep(block, plannedCommands);
@@ -113,7 +162,7 @@ function itemsOf(block: Block, plannedCommands: readonly PlannedCommand[]): read
   );
   if (runningLines.size === 0) return [{ block, line, text, digest: digestOf(text, info) }];
 
-  const rest = textAroundCommands(block, runningLines) || "A code block is new here, or has moved.";
+  const rest = textAroundCommands(block, runningLines) || NO_TEXT;
   const blockItem = { block, line, text: rest, digest: digestOf(rest, info) };
 
   const outputLines = block.output.filter((output) => !runningLines.has(output.line));

@@ -2,8 +2,8 @@
 import { globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { parse } from "yaml";
 import {
+  commandToFillInPlan,
   examplesOf,
   installPackage,
   isUndecided,
@@ -32,7 +32,7 @@ test("uses only the tested commands of CI and the tutorial in the README", () =>
   const initWithoutFlags = init
     ?.split("\n")
     .at(-1)
-    ?.replace(/ --fault .*/, "");
+    ?.replace(/ --platform .*/, "");
 
   expect(commands).toEqual(["npm start", "npm test", initWithoutFlags, run]);
   expect(untested).toEqual([]);
@@ -46,8 +46,12 @@ test("writes the tutorial's drill and plan with init, and confirms the plan with
   expect(installed).toEqual({ exitCode: 0, all: expect.stringContaining("You have not confirmed the plan yet") });
   expect(readFileSync(drillFile, "utf8").trim()).toBe(drill);
 
-  const [plan = ""] = examplesOf(TUTORIAL, "yaml");
-  expect(parse(readFileSync(join(project, "restore.plan.yaml"), "utf8"))).toEqual(parse(plan));
+  const [entry = ""] = examplesOf(TUTORIAL, "yaml");
+  const skeleton = await shell(
+    "cp restore.md new.md; npx --no-install drillbook read new.md --write || cat new.plan.yaml",
+  );
+  for (const line of entry.split("\n")) expect(skeleton.all).toContain(line);
+
   expect((await shell("npx --no-install drillbook read restore.md")).exitCode).toBe(3);
   expect(await shell(accept)).toMatchObject({ exitCode: 0 });
 });
@@ -84,7 +88,10 @@ test("fails without chown, and names the fix", async (context) => {
 });
 
 test("follows the kubeadm tutorial up to where it needs Docker", async () => {
-  const [prepare = ""] = examplesOf("docs/tutorials/kubeadm.md", "sh");
+  const tutorial = "docs/tutorials/kubeadm.md";
+  const [create, confirm] = examplesOf(tutorial, "sh");
+  const prepare = [create, commandToFillInPlan(tutorial, "etcd-restore.plan.yaml"), confirm].join("\n");
+
   expect(await shell(prepare)).toEqual({
     exitCode: 0,
     all: expect.stringMatching(/Platform: kind[^]*no-revision-bump/),

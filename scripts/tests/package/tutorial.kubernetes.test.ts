@@ -1,7 +1,7 @@
 /** The kubeadm tutorial, for a user who has only Node and Docker. */
 import { expect } from "vitest";
 import { test } from "../../../fixtures/image/laptop.ts";
-import { examplesOf, isUndecided, sampleLinesOf } from "../../../fixtures/live/user-project.ts";
+import { commandToFillInPlan, examplesOf, isUndecided, sampleLinesOf } from "../../../fixtures/live/user-project.ts";
 
 const TUTORIAL = "docs/tutorials/kubeadm.md";
 
@@ -9,8 +9,10 @@ test(
   "fails the plain restore, and passes it with a revision bump",
   { timeout: 1_800_000 },
   async ({ laptop, skip }) => {
-    const [prepare = "", run = "", fixAndRun = "", ...untested] = examplesOf(TUTORIAL, "sh");
+    const [create, confirm, run = "", fixAndRun = "", ...untested] = examplesOf(TUTORIAL, "sh");
     expect(untested).toEqual([]);
+
+    const prepare = [create, commandToFillInPlan(TUTORIAL, "etcd-restore.plan.yaml"), confirm].join("\n");
     expect(await laptop.shell(prepare)).toMatchObject({ exitCode: 0 });
 
     const plain = await laptop.shell(run);

@@ -52,7 +52,7 @@ export interface WrittenCommand {
   readonly after: string;
   /** The prose, comments and headings that introduce it. */
   readonly leadIn: string;
-  /** The machines of its block, separated by commas. They come from the plan or, without one, from the lead-in. */
+  /** The machines of its block, separated by commas. Empty if no plan names them. */
   readonly machines: string;
   /** All prose and code below its block. */
   readonly laterText: string;

@@ -1,15 +1,16 @@
 /** Adapts a plan to a runbook whose text has changed. */
 import { isDeepStrictEqual } from "node:util";
-import type { Document } from "yaml";
+import { isAlias, isMap, type Document } from "yaml";
 import { isUnder, sectionOf, type Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
 import { isInSection, sectionsOf } from "../markdown/sections.ts";
+import type { ChangedStep } from "../plan/changed-steps.ts";
 import { parsePlan, UNANSWERED, type Entry, type RunbookSource } from "../plan/plan-file.ts";
 import { buildPlan, type Plan } from "../plan/plan.ts";
 import { unskippedBlocks } from "../plan/skipped-text.ts";
 import type { Question } from "../plan/question.ts";
-import { formatPlan, parsePlanDocument, removeEntry, removeKey } from "./document.ts";
-import { namesOfOutermost } from "./sections.ts";
+import { formatPlan, parsePlanDocument, removeEntry, removeKey, toComment } from "./document.ts";
+import { outermostOf, skipNameOf } from "./sections.ts";
 
 /** Returns the plan's text with the digests of the prose as it stands. */
 export function acceptPlan(planText: string, { digests }: Plan): string {
@@ -18,12 +19,22 @@ export function acceptPlan(planText: string, { digests }: Plan): string {
   return formatPlan(document);
 }
 
-/** Whether a section or block that the plan skips has gone. Any new block may then be that one in a new place. */
-export function hasLostSkippedText(source: RunbookSource): boolean {
-  const isAboutSkipped = (question: Question): boolean =>
-    question.rule === "unknown-section" ||
-    (question.rule === "unknown-block" && entryOf(question, source).skip !== undefined);
-  return buildPlan(source).questions.some(isAboutSkipped);
+/** Returns the plan's text with a `?` as the `on` of these steps, and the old value in a comment. */
+export function resetMachines(planText: string, steps: readonly ChangedStep[]): string {
+  const document = parsePlanDocument(planText);
+
+  for (const { on, path } of steps.flatMap(({ entries }) => entries)) {
+    // An alias is replaced by a copy, so that its anchor keeps its machine.
+    const node = document.getIn(path, true);
+    const entry = isAlias(node) ? node.resolve(document)?.clone() : node;
+    if (!isMap(entry)) continue;
+
+    if (entry !== node) delete entry.anchor;
+    entry.set("on", document.createNode(UNANSWERED));
+    entry.comment = (entry.comment ?? "") + toComment([`was "on: ${on}" before the text changed`]);
+    document.setIn(path, entry);
+  }
+  return formatPlan(document);
 }
 
 /** If a skipped heading has gone, replaces it with a question about each new section. */
@@ -54,12 +65,12 @@ function newSectionsOf(source: RunbookSource): readonly string[] {
   };
 
   const codeBlocks = unskippedBlocks(source).filter(({ kind }) => kind === "code");
-  const sections = sectionsOf(blocksOf(source.text, source.file));
-  const added = sections.filter((section) => {
+  const page = blocksOf(source.text, source.file);
+  const added = sectionsOf(page).filter((section) => {
     const own = codeBlocks.filter((block) => isInSection(section, block));
     return own.length > 0 && !own.some(isKnown);
   });
-  return namesOfOutermost(added, sections);
+  return outermostOf(added).map((section) => skipNameOf(section, page));
 }
 
 /**

@@ -1,23 +1,7 @@
-/** Drafts how a drill calls a script or a playbook. */
+/** Writes the `backup` of a drill whose runbook is code, and so has no plan for it. */
 import { posix } from "node:path";
-import type { Code } from "../code/code.ts";
-import { allItemsOf, groupsNamedBy } from "../code/playbook-tasks.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
-import type { BackupJob } from "./sections.ts";
-
-export function takesArgument({ form, text }: Code): boolean {
-  return form === "script" && /\$\{?1\b/.test(text);
-}
-
-/** Puts all members into each group that a playbook names. */
-export function withProposedGroups(code: Code): Code {
-  if (code.form !== "playbook") return code;
-
-  const groups = groupsNamedBy(allItemsOf(code)).filter(({ isMade, name }) => !isMade && name !== "localhost");
-  if (groups.length === 0) return code;
-
-  return { ...code, groups: Object.fromEntries(groups.map(({ name }) => [name, "each member"])) };
-}
+import { WORKSTATION_ROLE } from "../../runbook/index.ts";
+import type { BackupJob } from "../../runbook/skeleton/index.ts";
 
 /** The source text of a function that does what the team's backup job does, on its machines and on no others. */
 export function renderBackupJob(job: BackupJob, members: readonly string[]): string {

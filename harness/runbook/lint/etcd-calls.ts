@@ -5,7 +5,6 @@ import type { Snippet } from "../commands/snippet.ts";
 import { hasSubcommand, type Words } from "../commands/calls.ts";
 import { lookedUpBy } from "../commands/flow.ts";
 import { callsIn, programOf, type ProgramCall } from "../commands/list-calls.ts";
-import { matchesIn } from "./numbered-text.ts";
 
 /** A call, with the severity of a mistake in it. A container may have another version of etcd, so there it is a note. */
 export interface EtcdCall extends Pick<Diagnostic, "file" | "line" | "severity"> {
@@ -53,15 +52,5 @@ function clientsInContainer({ words }: ProgramCall): readonly Words[] {
 
     // After -c, it is the name of a container.
     return CLIENTS.has(posix.basename(word)) && trimmed[index - 1] !== "-c" ? [trimmed.slice(index)] : [];
-  });
-}
-
-/** Turns "etcdctl with the --a flag to restore" into a call. */
-export function findEtcdCallsInProse(source: string, file: string): readonly EtcdCall[] {
-  const phrases = matchesIn([{ line: 1, text: source }], /\betcd[cu]tl`?\s+with the\s*`?--[\w-]+`?\s+\w+ to restore/g);
-
-  return phrases.map(({ line, text }) => {
-    const [program = "", flag = ""] = text.match(/^\w+|--[\w-]+/g) ?? [];
-    return { file, line, severity: "note", program, words: ["snapshot", "restore", flag] };
   });
 }

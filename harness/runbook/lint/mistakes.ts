@@ -6,9 +6,6 @@ import { hasUnknownRestoreArguments, usesSnapshot } from "../commands/snapshots.
 import type { Command } from "../commands/split.ts";
 import type { Block } from "../markdown/blocks.ts";
 import type { PlannedCommand } from "../plan/planned-command.ts";
-import { LocationReader } from "../markdown/locations.ts";
-
-const LOCATION_READER = new LocationReader([]);
 
 export function noteMistakes(
   blocks: readonly Block[],
@@ -37,7 +34,6 @@ export function noteMistakes(
     const plannedMachines = unique(
       plannedCommands.flatMap(({ block, on }) => (block === codeBlock.line ? (on ?? []) : [])),
     );
-    const namedMachines = LOCATION_READER.firstHostMention(leadIns)?.locations ?? [];
 
     const command: WrittenCommand = {
       ...own,
@@ -47,7 +43,7 @@ export function noteMistakes(
       before: textOf(earlier),
       after: textOf(later),
       leadIn: leadIns.join(" "),
-      machines: (plannedMachines.length > 0 ? plannedMachines : namedMachines).join(", "),
+      machines: plannedMachines.join(", "),
       laterText: textOf(blocks.filter((other) => other.line > codeBlock.line)),
     };
 

@@ -1,5 +1,6 @@
 /** Edits a plan as a YAML document, so that its comments stay. */
-import { isAlias, isMap, isSeq, parseDocument, visit, type Document, type YAMLSeq } from "yaml";
+import { isAlias, isMap, isNode, isSeq, parseDocument, visit, type Document, type YAMLSeq } from "yaml";
+import { printable } from "../../core/index.ts";
 import type { Entry, PlanPath } from "../plan/plan-file.ts";
 
 const ORDER = ["runbook", "machines", "values", "variables", "before", "steps", "skip", "promises", "reviewed"];
@@ -40,25 +41,49 @@ export function setNew(document: Document, path: PlanPath, value: string): void 
   if (!document.hasIn(path)) document.setIn(path, value);
 }
 
-/** Inserts items after a position in a list. Without an index, they go first. */
+/** Inserts an entry after a position in a list. Without an index, it goes first. */
 export function insert(
   document: Document,
   [list = "steps", index = -1]: PlanPath,
-  items: readonly (Entry | string)[],
+  entry: Entry,
+  comment: readonly string[] = [],
 ): void {
-  if (!isSeq(document.get(list))) document.set(list, document.createNode([], { flow: list === "variables" }));
+  if (!isSeq(document.get(list))) document.set(list, document.createNode([]));
+  const sequence = document.get(list) as YAMLSeq;
+  const position = Number(index) + 1;
 
   // The plan's schema has only strings.
   const flagAsText = (_key: unknown, value: unknown): unknown => (value === true ? "true" : value);
-  const nodes = items.map((item) => document.createNode(item, flagAsText, { flow: true }));
+  const node = document.createNode(entry, flagAsText, { flow: true });
+  node.commentBefore = toComment(comment);
+  node.spaceBefore = position > 0;
 
-  const sequence = document.get(list) as YAMLSeq;
-  sequence.flow = list === "variables";
-  sequence.items.splice(Number(index) + 1, 0, ...nodes);
+  // The parser gives the first entry's comment to the list.
+  const [first] = sequence.items;
+  if (position === 0 && isNode(first)) {
+    first.commentBefore = [sequence.commentBefore, first.commentBefore].filter(Boolean).join("\n");
+    first.spaceBefore = true;
+    sequence.commentBefore = null;
+  }
+
+  sequence.flow = false;
+  sequence.items.splice(position, 0, node);
+}
+
+/** Adds an entry at the end of a list. */
+export function append(document: Document, list: "before" | "steps", entry: Entry, comment?: readonly string[]): void {
+  const sequence = document.get(list);
+  const length = isSeq(sequence) ? sequence.items.length : 0;
+  insert(document, [list, length - 1], entry, comment);
+}
+
+/** Joins lines to the text of a YAML comment. They may come from a runbook, so control characters are escaped. */
+export function toComment(lines: readonly string[]): string {
+  return lines.map((line) => ` ${printable(line)}`.trimEnd() || " ").join("\n");
 }
 
 /** Removes the list too, if this was its last key. */
-export function removeKey(document: Document, list: "machines" | "skip" | "values", key: string): void {
+export function removeKey(document: Document, list: "skip" | "values", key: string): void {
   const map = document.get(list);
   if (!isMap(map)) return;
 
@@ -67,7 +92,7 @@ export function removeKey(document: Document, list: "machines" | "skip" | "value
 }
 
 /** Removes the `command` entries below a block's entry. */
-export function removeCommandEntries(document: Document, [list = "steps", index]: PlanPath): void {
+function removeCommandEntries(document: Document, [list = "steps", index]: PlanPath): void {
   const next = [list, Number(index) + 1];
   while (document.hasIn([...next, "command"])) document.deleteIn(next);
 }

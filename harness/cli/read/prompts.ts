@@ -1,8 +1,7 @@
 /** Asks the user. Text from a runbook is made printable first. */
 import type { Writable } from "node:stream";
-import { confirm, isCancel, select, text } from "@clack/prompts";
+import { confirm, isCancel, multiselect, select, text } from "@clack/prompts";
 import { DrillError, exitCodeOf, printable, printableLines } from "../../core/index.ts";
-import type { PlanPrompts } from "../../runbook/draft/index.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 
 export interface Choice {
@@ -13,21 +12,38 @@ export interface Choice {
 }
 
 /** Each throws CancelledError at Ctrl-C or Escape. */
-export interface Prompts extends PlanPrompts {
+export interface Prompts {
   readonly choose: (question: string, choices: readonly Choice[], proposal?: string) => Promise<string>;
+  /** Returns at least one value. */
+  readonly chooseSeveral: (question: string, choices: readonly Choice[]) => Promise<readonly string[]>;
+  /** `findProblem` returns the message for a reply that is refused. An empty reply stands for `fallback`. */
+  readonly askUntilValid: (
+    question: string,
+    fallback: string,
+    findProblem: (reply: string) => string | undefined,
+  ) => Promise<string>;
   readonly confirm: (question: string) => Promise<boolean>;
 }
 
-class CancelledError extends Error {}
+/** Thrown if the user cancels a prompt or interrupts the editor. */
+export class CancelledError extends Error {}
 
-/** Runs a command that prompts. @returns its exit code, or that of an interruption if the user cancels a prompt. */
-export async function untilCancelled(command: () => Promise<number>, { stdout }: Terminal): Promise<number> {
+/**
+ * Runs a command that prompts.
+ * @param howToContinue what to print if the user cancels it.
+ * @returns its exit code, or that of an interruption.
+ */
+export async function untilCancelled(
+  command: () => Promise<number>,
+  { stdout }: Terminal,
+  howToContinue: string,
+): Promise<number> {
   try {
     return await command();
   } catch (error) {
     if (!(error instanceof CancelledError)) throw error;
 
-    stdout.write("\nYour answers so far are saved. To continue, run the same command again.\n");
+    stdout.write(`\n${printableLines(howToContinue)}\n`);
     return exitCodeOf("interrupted");
   }
 }
@@ -52,8 +68,7 @@ export function promptsFor({ stdout }: Terminal): Prompts | undefined {
   const output = stdout as Writable;
 
   const chooseFromList: Prompts["choose"] = async (question, choices, proposal) => {
-    const labels = formatChoices(choices);
-    const options = choices.map(({ value }, index) => ({ value, label: printable(labels[index] ?? "") }));
+    const options = optionsOf(choices);
     // Without a proposal, Enter alone must not choose anything.
     if (proposal === undefined) options.unshift(NO_CHOICE);
 
@@ -86,6 +101,8 @@ export function promptsFor({ stdout }: Terminal): Prompts | undefined {
 
   return {
     choose,
+    chooseSeveral: async (question, choices) =>
+      replyOf(await multiselect({ message: printableLines(question), options: optionsOf(choices), output })),
     askUntilValid,
     confirm: async (message) => replyOf(await confirm({ message, initialValue: false, output })),
   };
@@ -95,6 +112,11 @@ export function promptsFor({ stdout }: Terminal): Prompts | undefined {
 export function formatChoices(choices: readonly Choice[]): readonly string[] {
   const width = Math.max(...choices.map(({ value }) => value.length));
   return choices.map(({ description, value }) => `${value.padEnd(width)}  ${description}`.trimEnd());
+}
+
+function optionsOf(choices: readonly Choice[]): { value: string; label: string }[] {
+  const labels = formatChoices(choices);
+  return choices.map(({ value }, index) => ({ value, label: printable(labels[index] ?? "") }));
 }
 
 function replyOf<Reply>(reply: Reply): Exclude<Reply, symbol> {

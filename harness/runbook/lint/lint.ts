@@ -8,7 +8,6 @@ import type { Block } from "../markdown/blocks.ts";
 import type { PlannedCommand } from "../plan/planned-command.ts";
 import { matchesIn, type NumberedText } from "./numbered-text.ts";
 import { noteMistakes } from "./mistakes.ts";
-import { wordList } from "./words.ts";
 
 interface LintInput {
   readonly lines: readonly NumberedText[];
@@ -21,10 +20,13 @@ interface LintInput {
 type RuleHit = Pick<Diagnostic, "line" | "message">;
 type LintRule = (text: LintInput) => readonly RuleHit[];
 
-const RESOURCE_VERBS = wordList("get, delete, scale, annotate, describe, patch, label");
-const NAMESPACED_RESOURCES = wordList(`
-  pod, pods, pvc, sts, statefulset, statefulsets, deploy, deployment, deployments, lease, leases, secret, secrets,
-  cm, configmap, configmaps, svc, etcd`);
+const RESOURCE_VERBS = ["get", "delete", "scale", "annotate", "describe", "patch", "label"];
+const NAMESPACED_RESOURCES = new Set(
+  [
+    "pod pods pvc sts statefulset statefulsets deploy deployment deployments lease leases",
+    "secret secrets cm configmap configmaps svc etcd",
+  ].flatMap((names) => names.split(" ")),
+);
 
 /** If more commands than this lack a namespace, the runbook seems to rely on the default. */
 const MAX_SHARE_WITHOUT_NAMESPACE = 0.3;
@@ -125,7 +127,7 @@ function actsInNamespace(args: readonly string[]): boolean {
   if (hasSubcommand(args, "exec", "logs", "rsh")) return true;
 
   // A resource may be written as `pod/a` or `pods,svc`.
-  const namesResource = args.some((word) => NAMESPACED_RESOURCES.includes(word.split(/\W/)[0] ?? ""));
+  const namesResource = args.some((word) => NAMESPACED_RESOURCES.has(word.split(/\W/)[0] ?? ""));
   return namesResource && hasSubcommand(args, ...RESOURCE_VERBS);
 }
 
