@@ -1,21 +1,14 @@
 /** Lists the user's host names for the ledger, so that the verdict can use them. */
 import type { MappedHost } from "../../ledger/index.ts";
-import { hostsOf, isAddress, looksLikeHost, MACHINE_NOUN } from "../markdown/hosts.ts";
+import { isAddress } from "../markdown/hosts.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import { machineMapOf } from "./plan.ts";
-import type { RunEnv } from "./values.ts";
-
-/** Such as `control-plane` or `first-node`. */
-const DESCRIPTION = new RegExp(`^(?:[a-z]+-)*${MACHINE_NOUN}$`, "i");
+import { isHost, type RunEnv } from "./values.ts";
 
 /** The keys under `machines` that are host names, and not descriptions such as `first`. */
 export function hostsOfPlan(source: RunbookSource, env: RunEnv): readonly MappedHost[] {
-  const { names } = hostsOf(source);
-  const isName = (words: string): boolean =>
-    names.includes(words) || (looksLikeHost(words) && !DESCRIPTION.test(words));
-
-  const named = [...machineMapOf(source.plan)].filter(([words]) => isName(words));
+  const named = [...machineMapOf(source.plan)].filter(([words]) => isHost(words, source));
   return mappedHostsOf(named, env);
 }
 

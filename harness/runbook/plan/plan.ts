@@ -168,8 +168,9 @@ function pairWithCommands(
         : block.comments.filter(({ text }) => hasQuote(text, quote));
 
     if (hits.length !== entries.length || hits.some((hit) => overrides.has(hit))) {
-      const location = { ...locationIn(source, path), runbookLine: block.line };
-      questions.push(ask("ambiguous-command", location, { quote, count: hits.length, blockLine: block.line }));
+      questions.push(
+        ask("ambiguous-command", locationIn(source, path), { quote, count: hits.length, blockLine: block.line }),
+      );
     } else if (entries.some((part) => lacksAction(part.entry))) {
       questions.push(ask("paragraph-without-action", locationIn(source, path)));
     } else {

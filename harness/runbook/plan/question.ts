@@ -369,8 +369,6 @@ export interface Question extends Diagnostic<keyof Wordings | CommandRule>, Ques
 export interface QuestionLocation extends Pick<Diagnostic, "file" | "line"> {
   /** Set if it is in the plan. */
   readonly path?: PlanPath;
-  /** For a question about where a command runs, the line of that command. For one about its quote, that of its block. */
-  readonly runbookLine?: number | undefined;
   /** The entry after which the answer belongs. */
   readonly after?: PlanPath | undefined;
 }

@@ -208,7 +208,7 @@ function askForField(name: string, entry: Entry, location: QuestionLocation, con
     [path.join(), commandPath?.join()].includes(entryPath),
   );
   const lines = ownCommands.filter(({ block }) => block > 0).map(({ line }) => line);
-  return ask("unanswered-on", { ...location, runbookLine: lines[0] }, { quote, lines, known });
+  return ask("unanswered-on", location, { quote, lines, known });
 }
 
 function unknownChoices(

@@ -127,7 +127,7 @@ export function isSetByShell(name: string): boolean {
 
 /** Whether these words under `machines` are a host's name or address, and so are also replaced in commands. */
 export function isHost(words: string, source: RunbookSource): boolean {
-  return looksLikeHost(words) || hostsOf(source).names.includes(words);
+  return looksLikeHost(words) || hostsOf(source).includes(words);
 }
 
 /** Names the drill's machines as the runbook does, such as "etcd-b and etcd-c (each replacement)". */

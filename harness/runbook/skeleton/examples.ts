@@ -31,7 +31,7 @@ export function likelyExamplesIn(
 /** Lists the host names in the commands that the drill doesn't have. */
 export function unknownHostsIn(blocks: readonly Block[], source: RunbookSource, env: RunEnv | null): readonly string[] {
   const script = commandsOf(blocks).join("\n");
-  return hostsOf(source).names.filter((name) => !hasHost(name, env) && new RegExp(wholeWord(name)).test(script));
+  return hostsOf(source).filter((name) => !hasHost(name, env) && new RegExp(wholeWord(name)).test(script));
 }
 
 function commandsOf(blocks: readonly Block[]): readonly string[] {
