@@ -307,7 +307,7 @@ test("says where a program is that only a login shell finds", async (context) =>
 test("reports kubectl as missing even if this computer has it", async (context) => {
   const { dependencies } = await drill(context, markdownOf("kubectl get nodes"));
 
-  expect(dependencies).toMatchObject([{ name: "kubectl" }]);
+  expect(dependencies).toMatchObject([{ name: "kubectl", advice: expect.not.stringContaining("not on the PATH") }]);
 });
 
 test("fails with a hint if a script reports its lack in a function", async (context) => {

@@ -1,5 +1,5 @@
 /** Asks the running machines which programs, hosts, users, units and files they have. */
-import { existsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { posix } from "node:path";
 import { commandFromFile, unique, type RunContext } from "../../core/index.ts";
 import type { Platform } from "../../sandbox/cluster/index.ts";
@@ -108,5 +108,7 @@ function hostClientsOn({ files = [], sharesHostPrograms, site }: SurveyedPlatfor
   const ownNames = new Set(files.map((path) => posix.basename(path)));
   const names = CLIENTS_OF_THE_HOST.filter((name) => !ownNames.has(name));
   const paths = names.flatMap((name) => SHARED_DIRECTORIES.map((directory) => posix.join(directory, name)));
-  return paths.filter((path) => existsSync(path));
+
+  // A client may be a symlink into a directory such as /usr/lib/google-cloud-sdk/bin, where the survey looks too.
+  return unique(paths.filter((path) => existsSync(path)).flatMap((path) => [path, realpathSync(path)]));
 }
