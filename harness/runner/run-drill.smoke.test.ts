@@ -33,7 +33,7 @@ test("fails a restore without a revision bump, and names the flag", async (conte
   const fault = `kill({ targets: "all", temporary: null })`;
   const verdict = await verdictOf(context, `cluster: ${cluster}, fault: ${fault}`, PLAIN_RESTORE);
 
-  expect(verdict).toMatch(/^FAILED .* watches missed \d+ acknowledged writes because of a revision rollback/m);
+  expect(verdict).toMatch(/^FAILED .* the restore caused a revision rollback in etcd\n\n {2}Watches missed \d+ /m);
   expect(verdict).toContain("Restoring a fresh one hides the problem");
   expect(verdict).toContain("--bump-revision");
 });

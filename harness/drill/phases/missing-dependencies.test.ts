@@ -1,5 +1,5 @@
 /** Surveys machines that answer from a list. missing-dependencies.slow.test.ts asks real ones. */
-import { expect, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
 import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
@@ -7,15 +7,14 @@ import { siteFiles } from "../../../fixtures/sites/site-files.ts";
 import { writeFiles } from "../../../fixtures/sites/write-files.ts";
 import { judge } from "../../analysis/judge/index.ts";
 import { renderVerdict, runReport } from "../../analysis/report/index.ts";
+import { DrillError } from "../../core/index.ts";
 import { etcd } from "../../index.ts";
 import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import { listDependencies, listLiteralPaths, resolvePlan, type Runbook } from "../../runbook/index.ts";
 import { inventoryOf } from "../../sandbox/cluster/index.ts";
 import { loadSite } from "../../sandbox/site/index.ts";
 import { DependencyWatch } from "./missing-dependencies.ts";
-import { Survey, surveyMachines } from "./survey.ts";
-
-vi.mock(import("./survey.ts"), async (importOriginal) => ({ ...(await importOriginal()), surveyMachines: vi.fn() }));
+import { Survey } from "./survey.ts";
 
 const COMMON = ["program sync", "program systemctl", "program cat", "program sudo"];
 const OFF_PATH = ["executable /srv/kv/bin/etcdctl"];
@@ -35,12 +34,10 @@ async function survey(commands: string, { answers = [], changes = [], on = "n1" 
   const { snippets } = resolvePlan(source, env);
   const runbook = { dependencies: listDependencies(snippets, env, {}), literalPaths: listLiteralPaths(snippets) };
 
-  vi.mocked(surveyMachines).mockResolvedValue(
-    new Map([
-      ["n1", new Survey([...COMMON, ...answers])],
-      ["workstation", new Survey([...COMMON, "program etcdctl"])],
-    ]),
-  );
+  const surveys = new Map([
+    ["n1", new Survey([...COMMON, ...answers])],
+    ["workstation", new Survey([...COMMON, "program etcdctl"])],
+  ]);
 
   const entries: LedgerEntry[] = [];
   const machine = { commandPrefix: () => [], disk: { exists: () => false } };
@@ -53,7 +50,12 @@ async function survey(commands: string, { answers = [], changes = [], on = "n1" 
     substrate: { engine: null },
   };
   const watch = new DependencyWatch(context as never, runbook as Partial<Runbook> as Runbook);
-  await watch.checkMachines().catch(() => undefined);
+  await watch
+    .checkMachines(async () => surveys)
+    .catch((error: unknown) => {
+      // A gap ends the drill with this error. Any other would hide why nothing was recorded.
+      if (!(error instanceof DrillError)) throw error;
+    });
 
   return { entries, watch };
 }

@@ -66,16 +66,17 @@ export class DependencyWatch {
 
   /**
    * Asks the machines for all that the runbook's text needs. Call it before the first step.
+   * @param ask gets the machines' answers.
    * @throws DrillError `environment` if anything is certainly missing. The ledger then has it all.
    */
-  async checkMachines(): Promise<void> {
+  async checkMachines(ask: typeof surveyMachines = surveyMachines): Promise<void> {
     const { dependencies = [], literalPaths = [] } = this.#runbook;
     const { drill, run, substrate } = this.#ctx;
     const platform = { ...drill.platform, sharesHostPrograms: substrate.engine === null };
     const limits = { signal: run.signal, timeoutMs: SURVEY_TIMEOUT_MS };
 
     const files = literalPaths.map((name): Dependency => ({ kind: "file", name }));
-    const surveys = await surveyMachines(this.#machines, [...dependencies, ...files], platform, limits);
+    const surveys = await ask(this.#machines, [...dependencies, ...files], platform, limits);
     // Without the answer of every machine, nothing is certainly missing.
     if (surveys.size === 0 || surveys.size < this.#machines.size) return;
 

@@ -42,19 +42,19 @@ test("gives the k6 script to the drill, but not to its controls", async () => {
   expect((await prepareRun(REQUEST)).load).toBeNull();
 });
 
-test("refuses a backup and a runbook at once, with all that the machines may lack", async () => {
+test("refuses a backup and a runbook at once, with the problems of both", async () => {
   const project = writeFiles({
     "drill.ts": `import { defineDrill, etcd, loseData } from "drillbook";
       const fault = loseData({ targets: "all" });
       export default defineDrill({ title: "t", cluster: etcd(), fault, backup: "backup.sh", objectives: { rpo: "1h" } });`,
-    "backup.sh": "set -e\nssh kv-8 sync\n",
-    "runbook.md": "```sh\ncat /etc/kv/env\nssh kv-9 sync\n```\n",
-    "runbook.plan.yaml": "runbook: runbook.md\nsteps: [{ block: cat, on: n1 }]",
+    "backup.sh": "set -e\nif then\n",
+    "runbook.md": "```sh\ncat /etc/kv/env\n```\n",
+    "runbook.plan.yaml": "runbook: runbook.md\nsteps: [{ block: cat, on: kv-9 }]",
   });
 
   const prepared = prepareRun({ ...REQUEST, drill: { id: "own", file: join(project, "drill.ts") } });
 
-  await expect(prepared).rejects.toThrow(/kv-8[^]*kv-9[^]*Warnings[^]*\/etc\/kv\/env/);
+  await expect(prepared).rejects.toThrow(/backup\.sh:2[^]*kv-9/);
 });
 
 test("refuses a data size if the fault replaces the cluster", async () => {
