@@ -337,6 +337,7 @@ const WORDINGS = {
     "mistake",
     ({ subject }) =>
       `"${excerpt(subject)}" cannot be retried. "retry" requires "readOnly: true", and is not allowed for a script.`,
+    'To repeat a script, remove "retry", and give the entry "run: until SCRIPT; do sleep 1; done".',
   ),
   alias: about<Subject>(
     "command",

@@ -166,7 +166,7 @@ export const AFTER_RECOVERY_CHECKS = {
         const oldMinorVersion = oldProgram.version.split(".", 2).join(".");
         return failed(
           `The recovered cluster cannot be upgraded: ${newRelease} does not start on the data of ${crashedHosts} (${error}), although ${oldProgram.version} did. ` +
-            `Before an upgrade, run all members with the latest ${oldMinorVersion} release, and drill again with it.`,
+            `If that is not the latest ${oldMinorVersion} release, drill again with the latest one, to see whether it has the same problem.`,
           crashedMembers.map(({ fatalLine, node }) => `${hostOf(node)}: ${fatalLine}`),
         );
       }
