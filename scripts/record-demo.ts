@@ -12,13 +12,14 @@ const INIT_COMMAND = "drillbook init restore.md --platform etcd --fault quorum-l
 const RUN_COMMAND = "drillbook run restore --rate 30";
 const CHOWN_LINE = "   chown -R etcd:etcd /var/lib/etcd\n";
 const FIX_COMMAND = `sed -i '/<own-peer-url>/a\\${CHOWN_LINE.trimEnd()}' restore.md`;
-const EDITOR = "vim -u NONE -i NONE -n -N";
+/** As an xterm, vim sends queries that termtosvg cannot parse. */
+const EDITOR = "vim -u NONE -i NONE -n -N -T vt100";
 
-/** What replaces each `?` of the plan, from the top. */
+/** What replaces each `?` of the plan, from the top. The plan lists the hosts as the commands name them: etcd-1 is the last. */
 const ANSWERS = [
-  "survivor",
   "replacement-1",
   "replacement-2",
+  "survivor",
   "$PEER_URL",
   "survivor",
   "survivor",
@@ -98,9 +99,12 @@ writeFileSync(castFile, cast.map((line) => `${JSON.stringify(line)}\n`).join("")
 const flags = ["--template", "putty", "--loop-delay", String(SECONDS_TO_READ * 1000)];
 await execa("termtosvg", ["render", castFile, join(ROOT, "docs/recording.svg"), ...flags]);
 
-/** Shows the paths of the docs as in a project that has installed the package. */
+/** Shows the paths of the plan and the docs as in a project that has installed the package. */
 function asInProject(text: string): string {
-  return text.replaceAll(relative(cwd, ROOT), "node_modules/drillbook").replaceAll(ROOT, "node_modules/drillbook");
+  return text
+    .replaceAll(`${cwd}/`, "")
+    .replaceAll(relative(cwd, ROOT), "node_modules/drillbook")
+    .replaceAll(ROOT, "node_modules/drillbook");
 }
 
 async function fillInPlan(): Promise<void> {

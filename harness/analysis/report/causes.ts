@@ -46,9 +46,12 @@ export function stateBehindStop(
     .filter(({ startedAtMs }) => startMs <= startedAtMs && startedAtMs <= endMs)
     .filter(({ node }) => runbookStarts.some((start) => start.node === node));
 
-  return failureStates
+  const candidates = failureStates
     .filter(({ state }) => state === "exits" || state === "no-quorum")
-    .find(({ nodes }) => starts.some(({ node }) => nodes.includes(node)));
+    .filter(({ nodes }) => starts.some(({ node }) => nodes.includes(node)));
+
+  // Members that start in parallel may fail with different errors.
+  return candidates.find(({ nodes }) => step.node !== null && nodes.includes(step.node)) ?? candidates[0];
 }
 
 /** The mistake at the failed step itself, or else an earlier one that has left a member unhealthy. */
