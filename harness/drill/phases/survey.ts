@@ -110,5 +110,5 @@ function hostClientsOn({ files = [], sharesHostPrograms, site }: SurveyedPlatfor
   const paths = names.flatMap((name) => SHARED_DIRECTORIES.map((directory) => posix.join(directory, name)));
 
   // A client may be a symlink into a directory such as /usr/lib/google-cloud-sdk/bin, where the survey looks too.
-  return unique(paths.filter((path) => existsSync(path)).flatMap((path) => [path, realpathSync(path)]));
+  return unique(paths.flatMap((path) => (existsSync(path) ? [path, realpathSync(path)] : [])));
 }
