@@ -16,17 +16,15 @@ beforeEach(() => {
 
 beforeEach(skipWithoutMachines);
 
-test("compare finds the runbook's drill, and runs each seed with both versions", async () => {
-  expect(
-    await drillbook("compare", "--base=HEAD", "--runbook", RUNBOOK, "--seed=1", "--pairs=6", "--fail-on=worse"),
-  ).toBe(0);
-  expect(terminal().out()).toMatch(/^### .*: no difference\n/);
+test("compare finds the runbook's drill, and runs both versions with one seed", async () => {
+  expect(await drillbook("compare", "--base=HEAD", "--runbook", RUNBOOK, "--seed=1", "--fail-on=worse")).toBe(0);
+  expect(terminal().out()).toMatch(/^### .*: still works\n/);
   const runs = [
     ...terminal()
       .err()
       .matchAll(/^Pair .*: (\w+)\n.*seed (\d+)/gm),
   ].map(([, side, seed]) => `${side} ${seed}`);
-  expect([runs.length, ...runs.slice(0, 4)]).toEqual([12, "base 1", "head 1", "head 2", "base 2"]);
+  expect(runs).toEqual(["base 1", "head 1"]);
   expect(await drillbook("history")).toBe(2);
 });
 
@@ -37,7 +35,7 @@ test("compare runs one pair of the drill's own runbook by default", async () => 
     terminal()
       .err()
       .match(/^Pair .*/gm),
-  ).toEqual(["Pair 1 of 1: base", "Pair 1 of 1: head"]);
+  ).toEqual(["Pair 1: base", "Pair 1: head"]);
 });
 
 test("rto stops when the objective is refuted, and writes the statement", async () => {

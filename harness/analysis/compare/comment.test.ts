@@ -5,10 +5,10 @@ import { patchEntries, withSpec } from "../../../fixtures/ledgers/edit.ts";
 import { judge } from "../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { renderComment, sectionOfComparison } from "./comment.ts";
-import { compareOutcomes, compareRuns, type Comparison } from "./compare.ts";
+import { compareOutcomes, type Comparison } from "./compare.ts";
 import type { ComparedRun } from "./run-pair.ts";
 
-const runOf = (ledger: Ledger): ComparedRun => ({ result: judge(ledger), runbook: "", summary: "" });
+const runOf = (ledger: Ledger): ComparedRun => ({ result: judge(ledger), summary: "" });
 
 const BUSY_LEDGER = patchEntries(healthyLedger(), "processor-wait", {}, { waitedMs: 3000, timeslices: 100 });
 const EXCUSED = runOf(
@@ -22,15 +22,10 @@ function commentOn(comparison: Comparison, hunks = ""): string {
   return renderComment(section, { files: [{ path: "restore.md", hunks }], omittedCount: 0 });
 }
 
-test.for([
-  ["still works", compareOutcomes, 1],
-  ["no difference", compareRuns, 6],
-] as const)("names the step that failed in a discarded pair if the answer is %s", ([answer, compare, length]) => {
-  const validPairs = Array.from({ length }, () => PASSING_PAIR);
+test("names the step that failed in a discarded pair", () => {
+  const comment = commentOn(compareOutcomes([{ base: PASSED, head: EXCUSED }, PASSING_PAIR]));
 
-  const comment = commentOn(compare([{ base: PASSED, head: EXCUSED }, ...validPairs]));
-
-  expect(comment).toContain(`### restore.md: ${answer}, with a failure in a discarded run\n`);
+  expect(comment).toContain("### restore.md: still works, with a failure in a discarded run\n");
   expect(comment).toMatch(/^Pair 1 .* was discarded. The head was inconclusive./m);
   expect(comment).toMatch(/^In that pair, the head failed .*replace-first/m);
 });

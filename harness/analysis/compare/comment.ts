@@ -47,8 +47,8 @@ export function sectionOfComparison(
   names: Record<"runbook" | keyof RunPair, string>,
   reports: readonly ReportLink[],
 ): CommentSection {
-  const allColumns = ["", `base: ${names.base}`, `head: ${names.head}`, "difference", "95 % interval"];
-  const table = { columns: allColumns.slice(0, rows[0]?.length), rows, note: methodNote };
+  const columns = ["", `base: ${names.base}`, `head: ${names.head}`];
+  const table = { columns, rows, note: methodNote };
   return { subject: names.runbook, answer, weakenings, paragraphs: reasons, table, reports };
 }
 

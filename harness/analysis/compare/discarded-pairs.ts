@@ -3,15 +3,15 @@ import { hasVerdict, runRecord, type DrillResult } from "../judge/index.ts";
 import type { RunPair } from "./run-pair.ts";
 
 /** Returns a paragraph for each discarded pair, and one for each step or check that failed in it. */
-export function describeDiscardedPairs(allPairs: readonly RunPair[], kept: readonly RunPair[]): readonly string[] {
-  return allPairs.flatMap((pair, index) => (kept.includes(pair) ? [] : describePair(pair, index + 1)));
+export function describeDiscardedPairs(allPairs: readonly RunPair[], kept: RunPair): readonly string[] {
+  return allPairs.flatMap((pair, index) => (pair === kept ? [] : describePair(pair, index + 1)));
 }
 
 /** Adds a warning to the answer if the head failed only in a discarded run. */
-export function qualifyAnswer(answer: string, allPairs: readonly RunPair[], kept: readonly RunPair[]): string {
-  if (kept.some(({ head }) => head.result.outcome === "failed")) return answer;
+export function qualifyAnswer(answer: string, allPairs: readonly RunPair[], kept: RunPair): string {
+  if (kept.head.result.outcome === "failed") return answer;
 
-  const hasFailure = allPairs.some((pair) => !kept.includes(pair) && failuresOf(pair.head.result).length > 0);
+  const hasFailure = allPairs.some((pair) => pair !== kept && failuresOf(pair.head.result).length > 0);
   return hasFailure ? `${answer}, with a failure in a discarded run` : answer;
 }
 

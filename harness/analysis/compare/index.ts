@@ -8,6 +8,6 @@ export {
   type ReportLink,
   type CommentSection,
 } from "./comment.ts";
-export { compareOutcomes, compareRuns, OUTCOME_BY_VERDICT, WEAKENED_ANSWER, type Comparison } from "./compare.ts";
+export { compareOutcomes, OUTCOME_BY_VERDICT, WEAKENED_ANSWER, type Comparison } from "./compare.ts";
 export { outcomeForMember } from "./compare-members.ts";
 export { bothHaveVerdict, type PartialPair, type RunPair } from "./run-pair.ts";

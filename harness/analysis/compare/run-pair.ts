@@ -3,8 +3,6 @@ import { hasVerdict, type Concession, type DrillResult } from "../judge/index.ts
 
 export interface ComparedRun {
   readonly result: DrillResult;
-  /** The runbook's text. */
-  readonly runbook: string;
   /** The first line of the run's verdict. */
   readonly summary: string;
   /** The line that is at fault and its fix, if they are known. */

@@ -3,7 +3,6 @@ export { briefOf, proseOf, runReport } from "./run-report.ts";
 export { describeHowToRecover } from "./causes.ts";
 export { describeDowntimes, describeRpo, lossRow, recoveryRow } from "./objectives.ts";
 export { describeRecordedLoss, describeRecordedRecovery } from "./records.ts";
-export { stepDurationMs } from "./steps.ts";
 export { outcomeReasons, suiteWarnings } from "./suite/describe.ts";
 export { renderSuiteVerdict, writeSuiteReports } from "./suite/suite.ts";
 export { renderCause, renderVerdict, type RenderVerdictOptions } from "./verdict.ts";

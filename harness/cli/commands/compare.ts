@@ -5,7 +5,7 @@ import { TerminalReporter } from "../../runner/terminal/index.ts";
 import type { CommandContext } from "../command.ts";
 import { confirmAt } from "../confirm.ts";
 import { watchInterrupts } from "../interrupts.ts";
-import { addRunOptions, integerParser, MAX_REPEATS } from "../options.ts";
+import { addRunOptions } from "../options.ts";
 
 interface CompareFlags extends CompareOptions {
   readonly failOn?: "worse";
@@ -27,11 +27,6 @@ export function addCompareCommand(program: Command, { exitWith, overrides, termi
     )
     .requiredOption("--base <ref>", "git ref of the old version")
     .option("--head <ref>", "git ref of the new version (default: the working tree)")
-    .option(
-      "--pairs <n>",
-      "run each version n times, to also compare recovery time and data loss; use at least 6, or 9 to tolerate one outlier",
-      integerParser("a number of pairs", 6, MAX_REPEATS),
-    )
     .addOption(
       new Option(
         "--each-member [drills]",

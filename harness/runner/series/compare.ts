@@ -7,7 +7,6 @@ import { badInput, DrillError, isInside } from "../../core/index.ts";
 import {
   bothHaveVerdict,
   compareOutcomes,
-  compareRuns,
   outcomeForMember,
   type Comparison,
   type PartialPair,
@@ -29,8 +28,6 @@ import type { RunSpec } from "../supervisor/run-once.ts";
 import { Series } from "./series.ts";
 
 export interface CompareOptions extends RunOptions, Refs {
-  /** Without it, one pair shows whether the runbook still works. */
-  readonly pairs?: number;
   /** Lets the comparison pass although the change has weakened or removed a drill. */
   readonly acceptWeakened?: boolean;
 }
@@ -59,12 +56,12 @@ type RunChoice = Pick<RunSpec, "member" | "seed">;
 const MAX_ATTEMPTS = 2;
 
 /**
- * Runs both versions in pairs that share a seed. With `--each-member`, it then runs the head for the remaining members.
+ * Runs both versions with the same seed. With `--each-member`, it then runs the head for the remaining members.
  * @throws DrillError `usage` if a version lacks the drill or cannot run it.
  */
 export async function compareRunbooks(request: CompareRequest, caller: Caller): Promise<RunbookComparison> {
   const { drill, options } = request;
-  const { acceptWeakened, pairs: pairCount = 1, seed = randomInt(2 ** 31) } = options;
+  const { acceptWeakened, seed = randomInt(2 ** 31) } = options;
   const { cwd } = caller;
   if (drill.loadError !== undefined) throw badInput(drill.loadError);
   if (drill.runbook === undefined) throw badInput(`${drill.id} has no runbook to compare.`);
@@ -93,15 +90,14 @@ export async function compareRunbooks(request: CompareRequest, caller: Caller): 
   });
 
   try {
-    await runs.runPairs(pairCount);
+    await runs.runPair();
     for (const member of members) await runs.runUnlessDecided(member);
   } catch (error) {
     // A job that runs out of time still reports the failures that it has found.
     if (!series.isInterrupted || runs.pairs.length === 0) throw error;
   }
 
-  const compare = pairCount === 1 ? compareOutcomes : compareRuns;
-  const comparison = compare(runs.pairs, { acceptWeakened, members, extraRuns: runs.extraRuns });
+  const comparison = compareOutcomes(runs.pairs, { acceptWeakened, members, extraRuns: runs.extraRuns });
   const runbook = relative(cwd, resolve(cwd, options.runbook ?? drill.runbook));
   return { ...comparison, runbook, isInterrupted: series.isInterrupted, runs: listRuns(runs, out) };
 }
@@ -140,22 +136,15 @@ class ComparedRuns {
     this.#runSide = runSide;
   }
 
-  async runPairs(pairCount: number): Promise<void> {
-    const { pairs } = this;
-    const validPairCount = (): number => pairs.filter(bothHaveVerdict).length;
+  async runPair(): Promise<void> {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      const choice = { seed: this.#seed + attempt, member: this.#members[0] };
+      const run = async (side: Side) => this.#runSide(side, `Pair ${attempt + 1}`, choice);
 
-    while (validPairCount() < pairCount && pairs.length < MAX_ATTEMPTS * pairCount) {
-      const label = `Pair ${validPairCount() + 1} of ${pairCount}`;
-      const member = this.#members[0];
-      const run = async (side: Side) => this.#runSide(side, label, { seed: this.#seed + pairs.length, member });
-
-      // Alternate the order, so that a gradual change in the host's speed favours neither version.
       // The base goes first: if it cannot run, no result of the head is lost with the error.
-      if (pairs.length % 2 === 0) {
-        pairs.push({ base: await run("base"), head: await run("head") });
-      } else {
-        pairs.push({ head: await run("head"), base: await run("base") });
-      }
+      const pair = { base: await run("base"), head: await run("head") };
+      this.pairs.push(pair);
+      if (bothHaveVerdict(pair)) return;
     }
   }
 
@@ -195,7 +184,6 @@ function describeSide({ ledger, result }: JudgedRun): RunPair[Side] {
     result,
     ...proseOf(runReport(ledger, result)),
     concessions: concessionsOf(ledger, result),
-    runbook: ledger.header.runbook?.text ?? "",
   };
 }
 
