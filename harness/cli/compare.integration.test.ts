@@ -133,3 +133,19 @@ test("names the one member for which a drill fails with --each-member", async ()
   expect(terminal().out()).toContain("The drill failed for n2.");
   expect(terminal().out()).toContain("--member n2");
 });
+
+test("prints neither the old nor the new password of a plan", async () => {
+  const planWith = (password: string): string =>
+    `runbook: runbook.md\nvalues:\n  <db password>: ${password}\nsteps: [{ block: echo, on: n1 }]\n`;
+  writeFilesIn(terminal().cwd, {
+    "drills/passes/runbook.md": "```sh\necho <db password>\n```\n",
+    "drills/passes/runbook.plan.yaml": planWith("canary_old"),
+  });
+  commitDrill("passes", drillSource('runbook: "runbook.md"'));
+  writeFilesIn(terminal().cwd, { "drills/passes/runbook.plan.yaml": planWith("canary_new") });
+
+  await drillbook("compare", "--base=HEAD");
+
+  expect(terminal().out()).toContain("-  <db password>: [secret left out");
+  expect(terminal().out() + terminal().err()).not.toContain("canary");
+});

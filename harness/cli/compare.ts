@@ -1,6 +1,6 @@
 /** `compare`: checks one drill, or all drills that a change may affect, and builds the comment. */
 import { join, relative, resolve } from "node:path";
-import { badInput, DrillError, PROGRAM, redact, worstOutcome, type Outcome } from "../core/index.ts";
+import { badInput, DrillError, PROGRAM, redactTexts, worstOutcome, type Outcome } from "../core/index.ts";
 import {
   OUTCOME_BY_VERDICT,
   renderComment,
@@ -79,7 +79,8 @@ export async function compareOneDrill(
   const causes = findCauses(drill.file, inputs, { root, changed: changedFiles(options, root), untracked: [] });
 
   const { outcome, section } = await compareVersions({ drill, inputs, options }, context);
-  const comment = renderComment(section, changedLinesOf(causes, options, root), options.acceptWeakened);
+  const changes = changedLinesOf(causes, options, root);
+  const comment = renderComment(redactTexts(section), changes, options.acceptWeakened);
   return { comment, outcomes: [outcome] };
 }
 
@@ -120,7 +121,10 @@ export async function compareAffectedDrills(options: CompareOptions, context: Co
 
   const allCauses = decisions.flatMap(({ causes }) => causes);
   const changes = changedLinesOf(allCauses, options, repositoryRootOf(cwd));
-  return { comment: renderProjectComment(accounts, removedDrills, changes, options.acceptWeakened), outcomes };
+  return {
+    comment: renderProjectComment(redactTexts(accounts), removedDrills, changes, options.acceptWeakened),
+    outcomes,
+  };
 }
 
 function outcomeOfWeakening({ acceptWeakened }: CompareOptions): Outcome {
@@ -146,7 +150,7 @@ async function checkOrExplain(request: CompareRequest, context: ProjectContext):
     if (!(error instanceof DrillError)) throw error;
     if (error.code === "interrupted") return asInterrupted(notFinished);
 
-    const paragraphs = [...runErrors, redact(error.message)].flatMap((message) => message.split("\n"));
+    const paragraphs = [...runErrors, error.message].flatMap((message) => message.split("\n"));
     const section = { subject: request.drill.id, answer: "could not run", paragraphs, reports: [] };
     return { outcome: OUTCOME_BY_ERROR_CODE[error.code], section };
   }

@@ -2,7 +2,7 @@ import { globSync, mkdtempDisposableSync, readFileSync, statSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { expect, test, type TestContext } from "vitest";
+import { expect, test, vi, type TestContext } from "vitest";
 import { startDrillbook } from "../../fixtures/live/drillbook-process.ts";
 import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
 import { programsOrSkip } from "../../fixtures/live/programs.ts";
@@ -98,4 +98,29 @@ test("hides saved values in earlier output, and warns if a compared path still s
 
   const [ledger = ""] = globSync(join(cwd, "reports/*/ledger.ndjson.gz"));
   expect(textOf(ledger)).toContain('"outputTail":"I am at [secret left out');
+});
+
+test("takes a plan's secret from the environment, and refuses to run without it", async (context) => {
+  const cwd = await createProject(context, {
+    "drill.ts": SAVING_FILES["drill.ts"],
+    "runbook.md": "```sh\necho <pw> | tee /etc/note\ngrep -q 'can.ry-marked' /etc/note\nsystemctl start etcd\n```",
+    "runbook.plan.yaml":
+      "runbook: runbook.md\nsecrets: [MARKED]\nvalues: { <pw>: $MARKED }\nsteps: [{ block: tee, on: failed }]",
+  });
+  const options = { cwd, stateDir: join(cwd, "state") };
+  const args = ["run", "own/drill.ts", "--rate", "20"];
+  await startDrillbook(["read", "own/runbook.md", "--accept"], options).ended;
+
+  await using refused = startDrillbook(args, options);
+  await refused.ended;
+  expect(refused.err()).toContain('lists MARKED under "secrets", but it is not set');
+
+  vi.stubEnv("MARKED", "canary-marked");
+  context.onTestFinished(() => void vi.unstubAllEnvs());
+  await using run = startDrillbook(args, options);
+  await run.ended;
+
+  expect(run.out()).toMatch(/PASSED|INCONCLUSIVE/);
+  expect(run.out() + run.err()).not.toContain("canary-");
+  expect(globSync("reports/**", { cwd }).filter((file) => textOf(join(cwd, file)).includes("canary-"))).toEqual([]);
 });

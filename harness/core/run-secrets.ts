@@ -54,6 +54,12 @@ export function redact(text: string): string {
   return runSecrets.redact(text).text;
 }
 
+/** Copies JSON data, and redacts each of its strings. */
+export function redactTexts<Data extends object>(data: Data): Data {
+  const json = JSON.stringify(data, (_, value: unknown) => (typeof value === "string" ? redact(value) : value));
+  return JSON.parse(json) as Data;
+}
+
 /** Keeps the end of a program's output. Secrets are replaced before the beginning is cut off. */
 export class OutputTail {
   readonly #redactor = streamRedactor(runSecrets);

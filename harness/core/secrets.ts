@@ -27,7 +27,7 @@ export interface SecretFinder {
 export const SECRET_MAX_CHARACTERS = 24_000;
 
 /** A known value is redacted only from this length on. Short values match ordinary words. */
-const KNOWN_SECRET_MIN_CHARACTERS = 6;
+export const KNOWN_SECRET_MIN_CHARACTERS = 6;
 
 /** From this length on, the value in `PASSWORD=value` is hidden everywhere, even if it has no digit. */
 const WORDLIKE_SECRET_MIN_CHARACTERS = 10;

@@ -3,6 +3,7 @@ import type { RunbookPart, RunbookRecord, StepEntry, Variant } from "../ledger/i
 import type { BoundCode, OpenCode } from "./code/runner.ts";
 import type { PartOptions, StepListener } from "./execute/execute-options.ts";
 import type { LocatedDependency } from "./dependencies/dependency.ts";
+import type { PlanFile } from "./plan/plan-file.ts";
 
 /** A runbook with its steps. */
 export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener {
@@ -27,8 +28,8 @@ export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener
    * its steps.
    */
   readonly execute?: ((options: PartOptions & { readonly runbook: Runbook }) => Promise<boolean>) | undefined;
-  /** The plan's `values`. Their names tell which are secret. */
-  readonly values?: Readonly<Record<string, string>>;
+  /** The content of the plan, which tells what is secret. */
+  readonly decisions?: PlanFile;
 }
 
 /** One command on one machine. The ledger's `step` entry documents the fields that both have. */
@@ -66,6 +67,8 @@ export interface RunbookStep extends Pick<
   readonly savedOutput?: { readonly name: string; readonly pattern?: string; readonly printScript: string };
   /** The names of the saved outputs that `text` has as `{{NAME}}`. */
   readonly usedOutputs?: readonly string[];
+  /** The names of the plan's `secrets` that `text` has as `{{NAME}}`. */
+  readonly usedSecrets?: readonly string[];
   /** Set for Drillbook's own snapshot, which has a shell of its own with all variables. */
   readonly isSnapshot: boolean;
   /** The line of the plan's `variables`, which is at fault if the step prints `UNSET_VARIABLE_MARKER`. */

@@ -1,9 +1,11 @@
 /** Finds the secrets that a runbook brings into a run. */
 import { readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
-import { tryOr, type KnownSecrets } from "../core/index.ts";
+import { badInput, KNOWN_SECRET_MIN_CHARACTERS, tryOr, type KnownSecrets } from "../core/index.ts";
 import type { Code } from "./code/code.ts";
 import { globUserFiles } from "./code/folder.ts";
+import { PLAIN_WORD } from "./execute/saved-outputs.ts";
+import type { PlanFile } from "./plan/plan-file.ts";
 import type { Runbook } from "./runbook.ts";
 
 /** Where code keeps its variables. */
@@ -17,16 +19,46 @@ const HIDDEN_INPUT = /\bread\b[^\n;]* -\w*s|vars_prompt:/;
 
 /** Adds the secrets of the runbook's text, its plan, its options and the files beside its code. */
 export function addSecretsOf(runbook: Runbook, secrets: KnownSecrets): void {
-  secrets.addVariables(runbook.values ?? {});
+  if (runbook.decisions !== undefined) addSecretsOfPlan(runbook.decisions, [], secrets);
   for (const text of sourcesOf(runbook)) secrets.addFrom(text);
+  for (const code of runbook.code ?? []) addSecretsOfCode(code, secrets);
+}
 
-  for (const code of runbook.code ?? []) {
-    secrets.addVariables({ ...code.vars, ...code.env });
-    for (const text of [...Object.values(code.env ?? {}), ...textsBeside(code)]) secrets.addFrom(text);
-    addArguments(code.args ?? [], secrets);
+/** Adds the plan's `secrets`, its values with telling names, and those that a command shows to be secret. */
+export function addSecretsOfPlan(
+  { before = [], secrets: names = [], steps = [], values }: PlanFile,
+  commands: readonly { readonly command: string }[],
+  secrets: KnownSecrets,
+): void {
+  secrets.add(names.flatMap((name) => process.env[name] ?? []));
+  secrets.addVariables([values, ...[...before, ...steps].map((entry) => entry.with)]);
+  secrets.addFrom(commands.map(({ command }) => command).join("\n"));
+}
 
-    for (const [prompt, reply] of Object.entries(code.answers ?? {})) {
-      if (SECRET_PROMPT.test(prompt) || HIDDEN_INPUT.test(code.text)) secrets.addVariables({ SECRET: reply });
+/** Adds the secrets of the code's options, and of the files beside it. */
+export function addSecretsOfCode(code: Code, secrets: KnownSecrets): void {
+  secrets.addVariables({ ...code.vars, ...code.env });
+  for (const text of [...Object.values(code.env ?? {}), ...textsBeside(code)]) secrets.addFrom(text);
+  addArguments(code.args ?? [], secrets);
+
+  for (const [prompt, reply] of Object.entries(code.answers ?? {})) {
+    if (SECRET_PROMPT.test(prompt) || HIDDEN_INPUT.test(code.text)) secrets.addVariables({ SECRET: reply });
+  }
+}
+
+/** @throws DrillError `usage` if one of the plan's `secrets` is not set, or cannot be inserted and redacted safely. */
+export function requireSecrets({ decisions, plan }: Runbook): void {
+  for (const name of decisions?.secrets ?? []) {
+    const value = process.env[name];
+    const subject = `${plan?.file} lists ${name} under "secrets", but`;
+
+    if (!value) {
+      throw badInput(
+        `${subject} it is not set. Set it, and add its name to DRILLBOOK_ENV if you use Drillbook's image.`,
+      );
+    }
+    if (!PLAIN_WORD.test(value) || value.length < KNOWN_SECRET_MIN_CHARACTERS) {
+      throw badInput(`${subject} its value is not one word of at least six letters, digits and _.:/+=@%,-.`);
     }
   }
 }

@@ -6,11 +6,12 @@ import {
   listDiagnostics,
   plural,
   PROGRAM,
+  runSecrets,
   withSeverity,
   type Diagnostic,
 } from "../../core/index.ts";
 import { loadDrillCode, runEnvOf } from "../../drill/phases/index.ts";
-import { loadCode, partsOf, blockOf, type Code } from "../../runbook/index.ts";
+import { addSecretsOfCode, loadCode, partsOf, blockOf, type Code } from "../../runbook/index.ts";
 import { loadDrill } from "../../runner/load/load-scenario.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Project } from "./project.ts";
@@ -33,6 +34,8 @@ export async function readCode(context: ReadContext): Promise<number> {
 
   const drill = entry && (await loadDrill(entry));
   const code = withinLimits(file, () => loadCode(resolve(cwd, file), file, drill?.code));
+  addSecretsOfCode(code, runSecrets);
+
   const paths = { drillFile: entry?.file ?? "", formatPath: (path: string) => relative(cwd, path) };
   const { diagnostics: ofCode = [] } =
     drill === null ? {} : withinLimits(file, () => loadDrillCode(drill, code.path, runEnvOf(drill), paths));
@@ -117,6 +120,9 @@ async function compareCode(
 }
 
 function diffLines(file: string, oldText: string, newText: string): readonly string[] {
+  // A changed line may use a secret that only another line names.
+  runSecrets.addFrom(`${oldText}\n${newText}`);
+
   const linesOf = (text: string): Numbered[] =>
     text.split("\n").map((line, index) => ({ line: index + 1, text: line }));
   return withinLimits(file, () => diffItems(linesOf(oldText), linesOf(newText)));

@@ -5,7 +5,7 @@ import type { Project } from "./project.ts";
 import type { Prompts } from "./prompts.ts";
 import { toAnnotation, toJson, toSarif } from "./formats.ts";
 import { writeText, type Terminal } from "../../runner/terminal/index.ts";
-import { printableJson, printableLines, type Diagnostic } from "../../core/index.ts";
+import { printableJson, printableLines, redactTexts, type Diagnostic } from "../../core/index.ts";
 
 export interface ReadArguments {
   readonly file: string;
@@ -46,9 +46,15 @@ interface Output {
   readonly json: object;
 }
 
-/** Prints the output in the chosen format. */
+/** Prints the output in the chosen format, without secrets. */
 export async function print(output: Output, { command, terminal }: ReadContext): Promise<void> {
-  await writeText(terminal.stdout, `${render(output, command.format)}\n`);
+  await writeText(terminal.stdout, `${render(withoutSecrets(output), command.format)}\n`);
+}
+
+/** Redacts each text before a format escapes it. A secret can span the lines of a paragraph. */
+function withoutSecrets(output: Output): Output {
+  const paragraphs = output.paragraphs.filter((lines) => lines.length > 0).map((lines) => [lines.join("\n")]);
+  return redactTexts({ ...output, paragraphs });
 }
 
 function render({ diagnostics, json, paragraphs }: Output, format: ReadArguments["format"]): string {
@@ -56,8 +62,7 @@ function render({ diagnostics, json, paragraphs }: Output, format: ReadArguments
   if (format === "sarif") return printableJson(toSarif(diagnostics));
   if (format === "json") return printableJson({ ...json, diagnostics: diagnostics.map(toJson) });
 
-  const texts = paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join("\n"));
-  return printableLines(texts.join("\n\n"));
+  return printableLines(paragraphs.join("\n\n"));
 }
 
 /** Whether `--fail-on` applies. */

@@ -1,8 +1,9 @@
 import { basename, dirname, resolve } from "node:path";
 import { stringify } from "yaml";
-import { schemaComment } from "../../core/index.ts";
+import { runSecrets, schemaComment } from "../../core/index.ts";
 import { drillPlan, type Drill } from "../../drill/phases/index.ts";
 import {
+  addSecretsOfPlan,
   changedStepsOf,
   download,
   NotCachedError,
@@ -41,10 +42,14 @@ export class PlanEditor {
     this.#project = project;
   }
 
+  /** Also tells the filter about the plan's secrets, since the caller may print its commands. */
   planOf(source: RunbookSource = this.source): Plan {
-    return withinLimits(source.file, () =>
+    const plan = withinLimits(source.file, () =>
       this.#drill && this.#env ? drillPlan(this.#drill, source, this.#env) : resolvePlan(source, null),
     );
+
+    addSecretsOfPlan(source.plan, plan.plannedCommands, runSecrets);
+    return plan;
   }
 
   /** Writes the plan's skeleton, or adds what the plan lacks. */

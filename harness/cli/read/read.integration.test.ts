@@ -200,3 +200,15 @@ test.each(["values: &a { a: b }\nmachines: *a", "machines: &a { a: b }\nvalues: 
     expect(readFileSync(at("r.plan.yaml"), "utf8")).toContain("<name>");
   },
 );
+
+test.for(["text", "json"])("prints no secret of the plan as %s", async (format) => {
+  vi.stubEnv("MARKED", `canary-${format}-marked`);
+  const values = `{ <password>: canary-${format}-named, <a>: canary-${format}-flag1, <b>: $MARKED }`;
+  writeFileSync(at("r.md"), sh("oc login --token <a>\necho <password> <a> <b>"));
+  writeFileSync(at("r.plan.yaml"), `${PLAN}secrets: [MARKED]\nvalues: ${values}\n`);
+
+  await drillbook("read", "r.md", `--format=${format}`);
+
+  expect(terminal().out()).toMatch(/echo \[secret left out.*\{\{MARKED\}\}/);
+  expect(terminal().out()).not.toContain("canary");
+});

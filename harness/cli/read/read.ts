@@ -1,7 +1,7 @@
 /** `read`: prints a runbook's plan, mistakes, open questions and unconfirmed text, without starting a cluster. */
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
-import { badInput, PROGRAM, readTextFile, tryOr } from "../../core/index.ts";
+import { badInput, PROGRAM, readTextFile, runSecrets, tryOr } from "../../core/index.ts";
 import { drillName } from "../../drill/phases/index.ts";
 import { defaultPlanPath, formOf } from "../../runbook/index.ts";
 import {
@@ -58,7 +58,9 @@ export function readRunbookText(file: string, project: Project): string {
     throw badInput(`${file} is reStructuredText, not Markdown. Convert it: pandoc --from rst --to gfm.`);
   }
 
-  return project.read(file);
+  const text = project.read(file);
+  runSecrets.addFrom(text);
+  return text;
 }
 
 /** The project's first drill that executes the runbook. @throws the error of a drill that may, but does not load. */

@@ -405,6 +405,7 @@ function commonFields(step: RunbookStep, atMs: number) {
     text: _text,
     timeoutMs: _timeout,
     usedOutputs: _used,
+    usedSecrets: _secrets,
     variablesLine: _line,
     ...fields
   } = step;

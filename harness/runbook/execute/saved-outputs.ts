@@ -20,7 +20,7 @@ interface Selection {
  * A word that means the same to every shell, inside and outside of quotes and here-documents. Quoting cannot make other
  * text safe, because nobody knows how many shells will parse it: `ssh`, `su -c` and any wrapper each add one.
  */
-const PLAIN_WORD = /^[\w.:/+=@%,-]{1,8192}$/;
+export const PLAIN_WORD = /^[\w.:/+=@%,-]{1,8192}$/;
 /** The line that plan/print-saved-output.sh prints. */
 const ENCODED_OUTPUT = /^drillbook-saved-output:([\da-f]*)\r?$/m;
 /** How much of the end of stdout that script prints. */
@@ -37,9 +37,9 @@ const FAILED: BlockResult = { status: "ran", exitCode: 1 };
 /** The values outlive the shells, so that the recovery can use what a step printed before the fault. */
 const valuesByRun = new WeakMap<RunContext, Map<string, string>>();
 
-/** Runs a step's script once, with the saved values that it uses, and saves its own output if the plan says so. */
+/** Runs a step's script once, with the secrets and saved values that it uses, and saves its own output if the plan says so. */
 export async function runWithSavedOutputs(
-  { savedOutput, text, usedOutputs = [] }: RunbookStep,
+  { savedOutput, text, usedOutputs = [], usedSecrets = [] }: RunbookStep,
   session: ShellSession,
   limits: Limits,
   run: RunContext,
@@ -49,6 +49,7 @@ export async function runWithSavedOutputs(
   const print = (line: string): void => limits.output(Buffer.from(`${line}\n`));
 
   let script = text;
+  for (const name of usedSecrets) script = script.replaceAll(`{{${name}}}`, process.env[name] ?? "");
   for (const name of usedOutputs) {
     const value = values.get(name);
     if (value === undefined) {

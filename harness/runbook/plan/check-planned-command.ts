@@ -12,7 +12,7 @@ import { ask, type QuestionLocation, type Question } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { sourcedFilesOf } from "./sourced-files.ts";
 import { ETCDCTL_VARIABLES } from "./steps.ts";
-import { findUnsetVariables, isListed, isSetByShell, OWN_VARIABLE, savedOutputNames, type RunEnv } from "./values.ts";
+import { findUnsetVariables, isListed, isSetByShell, OWN_VARIABLE, hiddenValueNames, type RunEnv } from "./values.ts";
 
 const DEFAULT_ENDPOINT = "127.0.0.1:2379";
 
@@ -45,7 +45,7 @@ function* checkPlaceholders(inContext: CommandInContext, env: RunEnv | null): It
 
   for (const [placeholder] of planned.command.matchAll(PLACEHOLDER)) {
     const variable = placeholder.slice(2, -2);
-    if (savedOutputNames(source).includes(variable)) continue;
+    if (hiddenValueNames(source).includes(variable)) continue;
 
     const isMachineVariable = ROLE_VARIABLE.test(variable) && !written.includes(placeholder);
 

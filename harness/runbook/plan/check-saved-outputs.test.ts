@@ -44,3 +44,12 @@ test.each([
 test("suggests saveOutput for an unanswered token", () => {
   expect(planFor({ values: { "<token>": "?" } }).questions[0]?.fix).toContain("saveOutput: NAME");
 });
+
+test("leaves a variable under secrets out of the command", () => {
+  const plan = { secrets: ["ROOT_PW"], values: { "<pw>": "$ROOT_PW" }, steps: [{ block: "login", on: "n1" }] };
+
+  const { plannedCommands, questions } = resolvePlan(sourceOf("```sh\nlogin <pw>\n```", plan), ENV);
+
+  expect(questions).toEqual([]);
+  expect(plannedCommands).toMatchObject([{ command: "login {{ROOT_PW}}" }]);
+});

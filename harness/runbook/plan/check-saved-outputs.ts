@@ -6,7 +6,7 @@ import { outputNameOf } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { ask, locationIn, type Question } from "./question.ts";
 import { readsExitCode } from "./steps.ts";
-import { isSetByDrill, isSetByShell, runsOnSeveral, savedOutputsIn, type RunEnv } from "./values.ts";
+import { isSetByDrill, isSetByShell, runsOnSeveral, hiddenValuesIn, type RunEnv } from "./values.ts";
 
 /** Lists the mistakes in how one command saves its output, or uses that of another. */
 export function* checkSavedOutputs(inContext: CommandInContext, env: RunEnv | null): Iterable<Question> {
@@ -19,9 +19,9 @@ export function* checkSavedOutputs(inContext: CommandInContext, env: RunEnv | nu
     yield ask("output-with-exit-code", location, { name: joinedName });
   }
 
-  for (const name of savedOutputsIn(planned.command, source)) {
+  for (const name of hiddenValuesIn(planned.command, source)) {
     const isSaved = endedBefore(planned, earlier).some(({ entry }) => outputNameOf(entry) === name);
-    if (!isSaved) yield ask("output-not-saved", location, { name });
+    if (!isSaved && !source.plan.secrets?.includes(name)) yield ask("output-not-saved", location, { name });
     if (runsAsCommand(name, planned)) yield ask("output-as-command", location, { name });
   }
 }
@@ -33,7 +33,9 @@ function* checkSaving({ planned, source }: CommandInContext, env: RunEnv | null)
 
   const location = locationIn(source, planned.commandPath ?? planned.path);
   if (runsOnSeveral(planned, env)) yield ask("output-of-several-machines", location, { name });
-  if (isSetByShell(name) || isSetByDrill(name, env)) yield ask("output-name-taken", location, { name });
+
+  const isNameTaken = isSetByShell(name) || isSetByDrill(name, env) || source.plan.secrets?.includes(name);
+  if (isNameTaken) yield ask("output-name-taken", location, { name });
   if (shellsAfter(planned).length !== planned.shells.length) yield ask("output-of-shell", location, { name });
 
   const hasConflict = mayFail === true || expect === "failure" || namesCluster === true || snapshot !== undefined;

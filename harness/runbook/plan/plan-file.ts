@@ -169,6 +169,11 @@ const PLAN = z
       .describe(
         "Values for the runbook's placeholders, variables and example text, for example `<snapshot>: /var/backups/etcd.db`.",
       ),
+    secrets: z
+      .array(outputName)
+      .describe(
+        "Variables of Drillbook's own environment that hold secrets. Use one in `values` or `run` as `$NAME`. Drillbook inserts the value when a step runs, and redacts it in all output.",
+      ),
     variables: z
       .array(text)
       .describe("Variables that the runbook expects to be set already. You can use a wildcard, as in `ETCDCTL_*`."),

@@ -12,7 +12,7 @@ import { unitStartedBy } from "../commands/traits.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { runsInVariant, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "../runbook.ts";
 import { printOutputScriptOf, scriptOf } from "./step-script.ts";
-import { expandMachineNames, isListed, savedOutputsIn, withSiteVariables, type RunEnv } from "./values.ts";
+import { expandMachineNames, isListed, hiddenValuesIn, withSiteVariables, type RunEnv } from "./values.ts";
 import { waiversOfCommand, waiversOfSkippedSections, waiversOfSubstitutions } from "./waivers.ts";
 import { writtenCommandsOf, type WrittenCommand } from "./written-commands.ts";
 
@@ -55,7 +55,7 @@ export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, 
     sha256: hash("sha256", text),
     steps: stepsFromCommands(withIndexes(plan.plannedCommands, commands), source, env, timeoutMs),
     hosts: hostsOfPlan(source, env),
-    values: source.plan.values ?? {},
+    decisions,
     unset: ETCDCTL_VARIABLES.filter((name) => !isListed(name, withSiteVariables(source, env))),
     changes: promisedChanges(source),
     plan: {
@@ -262,8 +262,10 @@ function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: numbe
   const startedUnit = planned.shells.length === 0 ? unitStartedBy(command) : undefined;
   if (startedUnit !== undefined) step.startedUnit = startedUnit;
 
-  const usedOutputs = savedOutputsIn(command, source);
-  if (usedOutputs.length > 0) step.usedOutputs = usedOutputs;
+  for (const variable of hiddenValuesIn(command, source)) {
+    const field = source.plan.secrets?.includes(variable) ? "usedSecrets" : "usedOutputs";
+    step[field] = [...(step[field] ?? []), variable];
+  }
   if (entry.saveOutput !== undefined) {
     const output = typeof entry.saveOutput === "string" ? { name: entry.saveOutput } : entry.saveOutput;
     step.savedOutput = { ...output, printScript: printOutputScriptOf(planned) };

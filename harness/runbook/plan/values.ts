@@ -105,14 +105,16 @@ function isOfNamedMachine(name: string, env: RunEnv | null): boolean {
   return prefixes.includes(ROLE_VARIABLE.exec(name)?.[1] ?? "");
 }
 
-/** The names that the plan's entries give as `saveOutput`. */
-export function savedOutputNames({ plan: { before = [], steps = [] } }: RunbookSource): readonly string[] {
-  return unique([...before, ...steps].flatMap((entry) => outputNameOf(entry) ?? []));
+/** The names of the values that a command gets only when it runs: the plan's `secrets`, and each `saveOutput`. */
+export function hiddenValueNames({
+  plan: { before = [], secrets = [], steps = [] },
+}: RunbookSource): readonly string[] {
+  return unique([...secrets, ...[...before, ...steps].flatMap((entry) => outputNameOf(entry) ?? [])]);
 }
 
-/** The names of the saved outputs that a command uses, once its values are put in. */
-export function savedOutputsIn(command: string, source: RunbookSource): readonly string[] {
-  return savedOutputNames(source).filter((name) => command.includes(`{{${name}}}`));
+/** The names of the secrets and saved outputs that a command uses, once its other values are put in. */
+export function hiddenValuesIn(command: string, source: RunbookSource): readonly string[] {
+  return hiddenValueNames(source).filter((name) => command.includes(`{{${name}}}`));
 }
 
 const SHELL_VARIABLES = new Set(
@@ -165,7 +167,7 @@ export function withSiteVariables(source: RunbookSource, env: RunEnv | null): Ru
 }
 
 /**
- * Puts the values into each command. A machine's variable or a saved output becomes `{{NAME}}`, which holds in single
+ * Puts the values into each command. A machine's variable, a secret or a saved output becomes `{{NAME}}`, which holds in single
  * quotes and over ssh.
  */
 export function withValues(
@@ -238,7 +240,7 @@ function toRunPlaceholders(value: string, source: RunbookSource): string {
   return value.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (match, braced?: string, unbraced?: string) => {
     const name = braced ?? unbraced ?? "";
     const isOfMachine = ROLE_VARIABLE.test(name) && !OWN_VARIABLE.test(name) && !source.text.includes(`${name}=`);
-    return isOfMachine || savedOutputNames(source).includes(name) ? `{{${name}}}` : match;
+    return isOfMachine || hiddenValueNames(source).includes(name) ? `{{${name}}}` : match;
   });
 }
 
@@ -300,8 +302,8 @@ function substitute(planned: PlannedCommand, given: readonly Substitution[], sou
   const substitutions = [...given];
 
   // With `TOKEN: $TOKEN`, the key must not match inside `{{TOKEN}}`.
-  const savedOutputs = savedOutputsIn(text, source).map((name) => `{{${name}}}`);
-  substitutions.push(...savedOutputs.map((key) => ({ key, pattern: wholeWord(key), replacement: key })));
+  const hiddenValues = hiddenValuesIn(text, source).map((name) => `{{${name}}}`);
+  substitutions.push(...hiddenValues.map((key) => ({ key, pattern: wholeWord(key), replacement: key })));
 
   substitutions.sort((a, b) => b.key.length - a.key.length);
   const anyKey = new RegExp(substitutions.map(({ pattern }) => `(${pattern})`).join("|"), "g");

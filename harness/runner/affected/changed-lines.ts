@@ -1,15 +1,41 @@
-/** Collects the diff with which the comment for a pull request begins. */
-import { redact, unique } from "../../core/index.ts";
+/** Collects the diffs for the comment on a pull request. */
+import { join, relative } from "node:path";
+import { parseYaml, redact, runSecrets, tryOr, unique } from "../../core/index.ts";
 import type { ChangedLines } from "../../analysis/compare/index.ts";
-import { hunksOf, type Refs } from "../git/changes.ts";
+import { addSecretsOfPlan, defaultPlanPath, readSource, resolvePlan } from "../../runbook/index.ts";
+import { hunksOf, textAt, type Refs } from "../git/changes.ts";
+import { withinLimits } from "../load/within-limits.ts";
 import { mostDirectFirst, type SelectionCause } from "./causes.ts";
 
 const MAX_FILES = 4;
 
+/** Also tells the filter about the secrets in both versions of each changed file. */
 export function changedLinesOf(causes: readonly SelectionCause[], refs: Refs, root: string): ChangedLines {
   const trackedCauses = mostDirectFirst(causes).filter(({ kind }) => kind !== "untracked-input");
   const paths = unique(trackedCauses.map(({ path }) => path));
 
+  for (const path of paths.filter((changed, index) => index < MAX_FILES || isPlan(changed))) {
+    // A version may lack the file, or have a plan that is not valid.
+    for (const ref of [refs.base, refs.head]) tryOr(() => addSecretsAt(ref, path, root), undefined);
+  }
+
   const files = paths.slice(0, MAX_FILES).map((path) => ({ path, hunks: redact(hunksOf(path, refs, root)) }));
   return { files, omittedCount: paths.length - files.length };
+}
+
+function isPlan(path: string): boolean {
+  return path === defaultPlanPath(path);
+}
+
+function addSecretsAt(ref: string | undefined, path: string, root: string): void {
+  const text = textAt(ref, path, root);
+  runSecrets.addFrom(text);
+  if (!isPlan(path)) return;
+
+  // The names of the values count even if the plan has a mistake, or its runbook is missing.
+  runSecrets.addVariables({ plan: parseYaml(path, text).value });
+
+  const source = readSource(join(root, path), String, (file) => textAt(ref, relative(root, file), root));
+  const { plannedCommands } = withinLimits(path, () => resolvePlan(source, null));
+  addSecretsOfPlan(source.plan, plannedCommands, runSecrets);
 }

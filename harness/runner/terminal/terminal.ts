@@ -1,6 +1,6 @@
 /** Terminal input and output. */
 import type { ReadStream, WriteStream } from "node:tty";
-import { badInput, printableLines } from "../../core/index.ts";
+import { badInput, printableLines, redact } from "../../core/index.ts";
 
 /** A command's streams and environment, replaceable in tests. */
 export interface Terminal {
@@ -45,7 +45,7 @@ export function writeText(stream: OutputStream, text: string): Promise<void> {
 }
 
 export function printError({ stderr }: Terminal, message: string): void {
-  stderr.write(`drillbook: ${printableLines(message)}\n`);
+  stderr.write(`drillbook: ${printableLines(redact(message))}\n`);
 }
 
 /** Cuts text to `width` characters, the last of which is then an ellipsis. */

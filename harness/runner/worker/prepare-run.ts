@@ -30,7 +30,7 @@ import {
   type Drill,
 } from "../../drill/phases/index.ts";
 import type { RunbookKind } from "../../ledger/index.ts";
-import { addSecretsOf, readSource, stepsOf, type Runbook } from "../../runbook/index.ts";
+import { addSecretsOf, readSource, requireSecrets, stepsOf, type Runbook } from "../../runbook/index.ts";
 import { shortenPath } from "../load/catalogue.ts";
 import { loadDrill, runbookFileOf } from "../load/load-scenario.ts";
 import type { LoadScriptFile } from "./messages.ts";
@@ -109,6 +109,7 @@ function withFilesOfSite(drill: Drill, request: RunRequest): Drill {
 
 function reloadRunbook(declaredDrill: Drill, runningDrill: Drill, request: RunRequest): Runbook {
   const { drill, runbook } = loadRunbook(declaredDrill, request, "the drill stays paused");
+  requireSecrets(runbook);
   addSecretsOf(runbook, runSecrets);
 
   const promises = ["objectives", "membership", "mayDelete", "recoveryPoint"] as const;

@@ -18,7 +18,7 @@ import {
   SYSTEM_PROGRAMS,
   unregisterRun,
 } from "../../sandbox/machine/index.ts";
-import { addSecretsOf, NotCachedError, sourcesOf, stepsOf } from "../../runbook/index.ts";
+import { addSecretsOf, NotCachedError, requireSecrets, sourcesOf, stepsOf } from "../../runbook/index.ts";
 import { MultipleCasesError } from "../load/catalogue.ts";
 import { rejectOnAbort } from "../interrupts.ts";
 import { prepareRun, type PreparedRun } from "./prepare-run.ts";
@@ -78,6 +78,7 @@ async function runWorker(): Promise<never> {
 
   try {
     const prepared = await prepareRun(request);
+    if (prepared.runbook !== null) requireSecrets(prepared.runbook);
     skipUnlessHostCanRun(prepared);
     await send(readyMessageOf(prepared));
 
