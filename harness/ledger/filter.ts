@@ -5,7 +5,8 @@ import { ENTRY_SCHEMAS, type LedgerEntry } from "./entries.ts";
 import { HEADER, type LedgerHeader, type RunbookRecord } from "./header.ts";
 import { isCompared, mapTexts, type Privacy } from "./privacy.ts";
 
-const LEFT_OUT = "[left out; --show-data keeps it]";
+/** Stands in the ledger for a text that may quote the user's backup. Recorded ledgers have it, so do not reword it. */
+export const LEFT_OUT = "[left out; --show-data keeps it]";
 /** Finds secrets only by their format or label, so it treats a text the same throughout a run. */
 const FORMATS = secretFinder();
 

@@ -16,7 +16,7 @@ export { effectiveSettings } from "./settings.ts";
 export * from "./header.ts";
 export { entriesOf, readLedger, type Ledger } from "./reader.ts";
 export { LEDGER_SCHEMA_VERSION } from "./upgrades.ts";
-export { redactVariable, RunFilter } from "./filter.ts";
+export { LEFT_OUT, redactVariable, RunFilter } from "./filter.ts";
 export { hideLateSecrets, redactLedger } from "./late-secrets.ts";
 export { separateOtherServices } from "./other-services.ts";
 export { describeBlastRadius, hostName, hostNamesOf, listHosts, mapHostNames, type HostNames } from "./host-names.ts";

@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
+import { filtered } from "../../../fixtures/ledgers/filtered.ts";
 import { readRecording, recordingFile } from "../../../fixtures/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import { entriesOf, readLedger, type Ledger, type LedgerEntry } from "../../ledger/index.ts";
@@ -34,6 +35,22 @@ test("gives a member's words without a rule", () => {
   const failureState = judge(THREE_MISTAKES).troubles?.find(({ nodes }) => nodes.includes("n3"));
 
   expect(failureState?.quote).toContain('invalid duration "weekly"');
+});
+
+test.for(["no-chown.with-logs", "folder-removed", "locked-before-chown", "playbook.restore.shallow-chown"])(
+  "blames the same lines in %s if --data hides etcd's log",
+  async (name) => {
+    const ledger = await readRecording(name);
+    const places = judge(ledger).causes?.[0]?.places.map(({ line }) => ({ line }));
+
+    expect(judge(filtered(ledger, { hidesData: true })).causes).toMatchObject([{ mistake: "wrong-owner", places }]);
+  },
+);
+
+test("names no wrong owner if --data hides etcd's log, and no step has touched the data directory", async () => {
+  const ledger = filtered(await readRecording("playbook.force.trailing-backslash"), { hidesData: true });
+
+  expect(judge(ledger).causes?.map(({ mistake }) => mistake)).not.toContain("wrong-owner");
 });
 
 test("blames the copy beside old segments, and not the reconfiguration of its source", async () => {

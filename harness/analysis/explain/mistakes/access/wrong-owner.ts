@@ -7,7 +7,7 @@ import {
   type FileChange,
   type MemberState,
 } from "../../../changes/index.ts";
-import { entriesOf, listHosts, type StepEntry } from "../../../../ledger/index.ts";
+import { entriesOf, LEFT_OUT, listHosts, type StepEntry } from "../../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { describeChange } from "../../facts/clues.ts";
 import { dataChangesIn, failingMembers, membersOf, stepsThatStarted, type StartedMember } from "../../facts/members.ts";
@@ -52,7 +52,12 @@ function unstartedAlike(run: FailedRun, [first]: readonly StartedMember[]): read
 /** A member may exit over something else before it gets to its data directory. */
 function failsOtherwise(run: FailedRun, member: StartedMember): boolean {
   const [problem] = loggedProblemsOf(run, member);
-  return problem?.source === "member" && !/permission denied/i.test(wordsOf(problem));
+  if (problem?.source !== "member") return false;
+
+  // With --data, the log's text is hidden. Then only a step that has taken the access away is evidence.
+  if (problem.message === LEFT_OUT) return blame(run, member.start, member.node)?.steps.length === 0;
+
+  return !/permission denied/i.test(wordsOf(problem));
 }
 
 function blame(run: FailedRun, start: MemberState, where: string): Omit<Diagnosis, "summary"> | undefined {
