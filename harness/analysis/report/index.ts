@@ -13,4 +13,5 @@ export { joinMarkdownBlocks, mdEscape, table as markdownTable } from "./markdown
 export { capitalize, count, describeData, seconds, textTable } from "./format.ts";
 export { concessionsOf, summarizeConcessions } from "./concessions.ts";
 export { describeSmallerDatabase } from "./site.ts";
+export { originOf } from "./origin.ts";
 export { exceptionsOf } from "./commands.ts";

@@ -12,7 +12,7 @@ interface Origin {
 const COMMIT_CHARACTERS = 12;
 
 /** Reads the origin from the ledger, so that it stays the same when the run is judged again. */
-export function originOf({ header: { origin } }: Ledger, { isRecording }: DrillResult): Origin {
+export function originOf({ header: { origin } }: Pick<Ledger, "header">, { isRecording }: DrillResult): Origin {
   // A replayed recording does not come from the user's project.
   if (origin === undefined || isRecording) return { commit: undefined, rerunCommand: undefined };
 

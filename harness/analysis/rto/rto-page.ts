@@ -61,11 +61,8 @@ export function renderRtoPage(statement: RtoStatement): string {
   });
 }
 
-function subjectRows({ dates, scenario }: RtoStatement): readonly StatementRow[] {
-  return [
-    ["Scenario", scenario],
-    ["Tested", dates],
-  ];
+function subjectRows({ dates, inputs, scenario }: RtoStatement): readonly StatementRow[] {
+  return [["Scenario", scenario], ["Tested", dates], ...inputs];
 }
 
 function describeLoss(result: DrillResult): string {

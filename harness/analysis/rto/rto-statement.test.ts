@@ -39,19 +39,52 @@ test("makes the result the heading, and labels the scenario", () => {
   expect(renderRtoPage(statement)).toMatch(/All 5 test recoveries met the RTO of 15 min\.<\/h1>.*<dt>Scenario/);
 });
 
+test("names the amount of data, the commit and the digests before the summary", async () => {
+  const ledger = await readRecording("no-chown.own-backup");
+  const { runbook } = ledger.header;
+  const origin = { git: { commit: "3f9c2a71b0de".repeat(3), hasChanges: true }, rerunCommand: "" };
+  const statement = rtoStatement([{ ...run(1, judge(ledger)), header: { ...ledger.header, origin } }], CLAIM);
+
+  const [, subject] = renderRtoText(statement, "").split("\n\n");
+  const [, banner] = /<\/h1>(.*?)<\/dl>/s.exec(renderRtoPage(statement)) ?? [];
+
+  for (const firstLines of [subject, banner]) {
+    expect(firstLines).toContain("81.9 kB of data from night.db in etcd");
+    expect(firstLines).toContain("3f9c2a71b0de with uncommitted changes");
+    expect(firstLines).toContain(`restore.md (SHA-256 ${runbook?.sha256})`);
+    expect(firstLines).toContain(`restore.plan.yaml (SHA-256 ${runbook?.plan?.sha256})`);
+  }
+});
+
+test("says that the commit is unknown, and names no plan for a script", () => {
+  const text = renderRtoText(rtoStatement([run(1)], CLAIM), "");
+
+  expect(text).toMatch(/^ +Commit +not recorded$/m);
+  expect(text).not.toMatch(/^ +Plan /m);
+});
+
+test("names each commit if the project changed between the runs", () => {
+  const runs = ["aaa", "bbb", "bbb"].map((commit, seed) => {
+    const origin = { git: { commit, hasChanges: false }, rerunCommand: "" };
+    return { ...run(seed), header: { ...LEDGER.header, origin } };
+  });
+
+  expect(renderRtoText(rtoStatement(runs, CLAIM), "")).toMatch(/^ +Commit +aaa\n +Commit +bbb\n +Runbook /m);
+});
+
 test("gives no time span if a run has lost data from before its backup", async () => {
   const emptied = judge(await readRecording("no-restore"));
 
   expect(rtoStatement([...fourRuns, run(5, emptied)], CLAIM).summary[1]).toMatch(/lost up to [\d,]+ acknowledged/);
 });
 
-test("names the dates, the hosts, the data and what was not tested", () => {
+test("names the dates, the hosts and what was not tested", () => {
   const runs = [run(1, { startedAt: "2027-01-01T23:59:00Z" }), run(2, { startedAt: "2027-01-02T00:01:00Z" })];
   const { conditions, dates, summary } = rtoStatement(runs, CLAIM);
 
   expect(dates).toContain("1 January 2027 to 2 January 2027");
   expect(conditions).toContainEqual(["Hosts", expect.stringContaining("node-0 and node-1 (")]);
-  expect(summary[1]).toMatch(/\d kB of test data .* default machines.* The backup schedule was not tested\.$/);
+  expect(summary[1]).toMatch(/default machines.* The backup schedule was not tested\.$/);
 });
 
 test("names the flag for the site's size if any run had less data", () => {

@@ -12,13 +12,14 @@ import {
   type DrillResult,
   type Loss,
 } from "../judge/index.ts";
-import type { LedgerHeader } from "../../ledger/index.ts";
+import type { LedgerHeader, RunbookRecord } from "../../ledger/index.ts";
 import {
   count,
   describeData,
   describeRpo,
   describeSmallerDatabase,
   exceptionsOf,
+  originOf,
   summarizeConcessions,
 } from "../report/index.ts";
 import { formatDuration, formatMeasured } from "./durations.ts";
@@ -59,6 +60,8 @@ export interface RtoStatement {
   readonly scenario: string;
   /** The day or days of the runs. */
   readonly dates: string;
+  /** What was tested: the amount of data, the commit, the runbook and its plan. */
+  readonly inputs: readonly StatementRow[];
   /** Paragraphs on the result, its conditions, and its confidence. */
   readonly summary: readonly string[];
   /** What the runs that met the objective have allowed, tolerated or skipped. */
@@ -93,7 +96,7 @@ export function rtoStatement(unsortedRuns: readonly RtoRun[], claim: RtoClaim): 
     : [
         [...describeMisses(runs), ...describeOtherRuns(decision), ...describeSlowest(recoveries, validResults.length)],
         [
-          describeSetup(example, results),
+          describeSetup(example),
           ...describeSmallerDatabase(example.header.spec, validResults),
           ...describeLosses(example.result, validResults),
           ...describeBackup(results),
@@ -106,6 +109,7 @@ export function rtoStatement(unsortedRuns: readonly RtoRun[], claim: RtoClaim): 
     headline,
     scenario: example.result.title,
     dates: describeDates(results),
+    inputs: [["Data", describeTestedData(example.result, results)], ...versionRows(countedRuns)],
     summary: paragraphs.map((sentences) => sentences.join(" ")),
     concessions: summarizeConcessions(successes.map(({ concessions }) => concessions)),
     measured: measuredRows(recoveries),
@@ -201,17 +205,33 @@ function assumptionsOf(result: DrillResult): readonly string[] {
   return assumptions;
 }
 
-function describeSetup({ header, result }: RtoRun, results: readonly DrillResult[]): string {
-  const { startBackup } = result;
-  const { application, storeName } = figuresOf(result);
+function describeTestedData(example: DrillResult, results: readonly DrillResult[]): string {
+  const { startBackup } = example;
   const sizes = results.flatMap((run) => figuresOf(run).conditions.dataBytes ?? []);
   const size = sizes.length === 0 ? "an unknown amount" : formatBytes(medianWithCi(sizes).median);
   const origin = startBackup === undefined ? "test data" : `data from ${startBackup.file}`;
-  const data = `${size} of ${origin} in ${storeName}`;
 
+  return `${size} of ${origin} in ${figuresOf(example).storeName}`;
+}
+
+/** Has a row for each version, because the project may change between two runs. */
+function versionRows(runs: readonly RtoRun[]): readonly StatementRow[] {
+  const valuesByLabel = {
+    Commit: runs.map(({ header, result }) => originOf({ header }, result).commit ?? "not recorded"),
+    Runbook: runs.map(({ header }) => describeRunbook(header)),
+    Plan: runs.flatMap(({ header }) => header.runbook?.plan ?? []).map(describeFile),
+  };
+
+  return Object.entries(valuesByLabel).flatMap(([label, values]) =>
+    unique(values).map((value): StatementRow => [label, value]),
+  );
+}
+
+function describeSetup({ header, result }: RtoRun): string {
+  const { application } = figuresOf(result);
   const setup = header.spec.hasOwnSite
-    ? `The tests used ${data}, on test machines with the configuration from your site.`
-    : `The tests used ${data} and Drillbook's default machines, not a copy of production.`;
+    ? "The test machines had the configuration from your site."
+    : "The tests used Drillbook's default machines, not a copy of production.";
 
   if (application?.back === undefined) return setup;
 
@@ -316,7 +336,6 @@ function conditionRows({ header, result }: RtoRun): readonly StatementRow[] {
   return [
     ["Drill", drillId],
     ["Fault", fault.effect],
-    ["Runbook", describeRunbook(header)],
     ["Period measured", `from ${start} until the cluster is healthy again${applicationClause}`],
     ["Environment", `${record.programs}; machines in ${environment.isolation}; Drillbook ${environment.drillbook}`],
     ["Data in the first run", `${describeData(record)}; ${writeCount} acknowledged writes`],
@@ -328,7 +347,11 @@ function describeRunbook({ runbook }: LedgerHeader): string {
   if (runbook === null) return "none, because the cluster recovers by itself";
 
   const exceptions = unique(exceptionsOf(runbook).map(({ how, line }) => `line ${line} was ${how}`));
-  return [`${runbook.file} (SHA-256 ${runbook.sha256})`, ...exceptions].join("; ");
+  return [describeFile(runbook), ...exceptions].join("; ");
+}
+
+function describeFile({ file, sha256 }: Pick<RunbookRecord, "file" | "sha256">): string {
+  return `${file} (SHA-256 ${sha256})`;
 }
 
 function describeHosts(results: readonly DrillResult[]): string {
