@@ -1,5 +1,5 @@
-import { utimesSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { gzipBomb, snapshotOf, tarOf, zipOf, type ArchiveEntry } from "../../../fixtures/inspect/archives.ts";
@@ -17,6 +17,7 @@ async function inspectFiles(files: Readonly<Record<string, Buffer>>, ...args: re
 
   for (const [name, content] of Object.entries(files)) {
     seconds += 3600;
+    mkdirSync(dirname(join(terminal.cwd, name)), { recursive: true });
     writeFileSync(join(terminal.cwd, name), content);
     utimesSync(join(terminal.cwd, name), seconds, seconds);
   }
@@ -81,6 +82,29 @@ test("checks the newest backup of a folder, and names the unfinished ones", asyn
 
 test("fails a folder whose newest backup is empty", async () => {
   expect(await inspectFiles({ old: SNAPSHOT, new: EMPTY }, ".", "--max-age=26h")).toEqual(answer(1, "it is empty"));
+});
+
+test.for([
+  { layout: "one directory each", names: ["tue/etcd.db", "mon/etcd.db"], newest: "mon/etcd.db" },
+  { layout: "nested directories", names: ["old.db", "2027/01/03/etcd", "2027/01/04/etcd"], newest: "2027/01/04/etcd" },
+  { layout: "directories with checksums", names: ["mon/etcd", "mon/SHA256SUMS", ".trash/etcd"], newest: "mon/etcd" },
+  {
+    layout: "directories with certificates",
+    names: ["mon/etcd.db", "tue/etcd.db.gz", "tue/pki.tar.gz", "tue/pki/ca.crt"],
+    newest: "tue/etcd.db.gz",
+  },
+])("checks the newest backup in $layout", async ({ names, newest }) => {
+  const files = Object.fromEntries(names.map((name) => [name, SNAPSHOT]));
+  const { code, out } = await inspectFiles(files, ".", "--max-age=26h", "--json");
+
+  expect(code, out).toBe(0);
+  expect(JSON.parse(out)).toMatchObject({ file: newest });
+});
+
+test("fails if the backup in the newest directory is empty", async () => {
+  const files = { "mon/etcd.db": SNAPSHOT, "tue/etcd.db": EMPTY };
+
+  expect(await inspectFiles(files, ".", "--max-age=26h")).toEqual(answer(1, "it is empty"));
 });
 
 test("refuses a folder with only unfinished backups", async () => {
