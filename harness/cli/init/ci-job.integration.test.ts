@@ -57,7 +57,7 @@ test("reports a recorded failure and adds it to the history, although no shard h
   mkdirSync(join(cwd, "night/node_modules/.bin"), { recursive: true });
   symlinkSync(join(import.meta.dirname, "../drillbook.js"), join(cwd, "night/node_modules/.bin/drillbook"));
 
-  const script = join(import.meta.dirname, "templates/nightly.sh");
+  const script = join(import.meta.dirname, "../ci.sh");
   const { exitCode, stdout } = await execa("bash", [script, "report"], { cwd: join(cwd, "night"), reject: false });
 
   expect(stdout).toMatch(/^No shard finished[^]*FAILED/);
@@ -65,20 +65,20 @@ test("reports a recorded failure and adds it to the history, although no shard h
   expect(globSync(`night/drill-history/*/${runId}.json`, { cwd })).toHaveLength(1);
 });
 
-/** Runs a step of nightly.sh, with a shell command in place of Drillbook. */
+/** Runs a step of drillbook-ci, with a shell command in place of Drillbook. */
 async function runJobStep(args: readonly string[], fakeDrillbook: string, env: Record<string, string> = {}) {
   const { cwd } = terminal();
   mkdirSync(join(cwd, "node_modules/.bin"), { recursive: true });
   writeFileSync(join(cwd, "node_modules/.bin/drillbook"), `#!/bin/sh\n${fakeDrillbook}\n`, { mode: 0o755 });
 
-  return execa("bash", [join(import.meta.dirname, "templates/nightly.sh"), ...args], { cwd, env, reject: false });
+  return execa("bash", [join(import.meta.dirname, "../ci.sh"), ...args], { cwd, env, reject: false });
 }
 
 test("runs a drill.js in the nightly job", async () => {
-  mkdirSync(join(terminal().cwd, "__DRILLS__/plain"), { recursive: true });
-  writeFileSync(join(terminal().cwd, "__DRILLS__/plain/drill.js"), "");
+  mkdirSync(join(terminal().cwd, "drills/plain"), { recursive: true });
+  writeFileSync(join(terminal().cwd, "drills/plain/drill.js"), "");
 
-  expect((await runJobStep(["run", "1/1"], 'echo "$@"')).stdout).toContain("plain/drill.js");
+  expect((await runJobStep(["run", "drills", "1/1"], 'echo "$@"')).stdout).toContain("plain/drill.js");
 });
 
 test.for([true, false])("passes on the consent %s in the job for pull requests", async (hasConsent) => {
@@ -92,4 +92,11 @@ test("fails with a comment if the job for pull requests runs out of time", async
 
   expect(exitCode).toBe(124);
   expect(readFileSync(join(terminal().cwd, "comment.md"), "utf8")).toContain("did not finish within 0.1s");
+});
+
+test("hides its own files from git in the job for pull requests", async () => {
+  await execa("git", ["init", "--quiet"], { cwd: terminal().cwd });
+  const listNewFiles = "mkdir shards; touch shards/report new.md; git ls-files --others --exclude-standard";
+
+  expect((await runJobStep(["pull-request", "HEAD~"], listNewFiles)).stdout).toBe("new.md");
 });

@@ -67,16 +67,15 @@ export async function renderCiJob(system: CiSystem, { cwd, drillsDir, shards }: 
       .replaceAll("__SHARD_COUNT__", String(shardCount))
       .replaceAll("__DRILLS__", relative(cwd, drillsDir) || ".");
 
-  const script = join(drillsDir, "nightly.sh");
-  const jobFiles = Object.entries(templateByFile).map(([file, template]) => ({
+  const files = Object.entries(templateByFile).map(([file, template]) => ({
     path: join(cwd, file),
     content: render(template),
   }));
 
   return {
-    files: [{ path: script, content: render("nightly.sh") }, ...jobFiles],
+    files,
     advice: [
-      ...(system === "kubernetes" ? warnAboutDocker(drills, relative(cwd, script)) : []),
+      ...(system === "kubernetes" ? warnAboutDocker(drills) : []),
       ...(system === "kubernetes" ? warnAboutPackages(drills) : []),
       "Commit these with package.json, package-lock.json and drillbook-*.tgz, but not reports/ or drill-history/.",
       nextStep,
@@ -84,13 +83,13 @@ export async function renderCiJob(system: CiSystem, { cwd, drillsDir, shards }: 
   };
 }
 
-function warnAboutDocker(drills: readonly DrillSummary[], script: string): readonly string[] {
+function warnAboutDocker(drills: readonly DrillSummary[]): readonly string[] {
   const skippedIds = drills.filter(({ needs = [] }) => needsDocker(needs)).map(({ id }) => id);
   if (skippedIds.length === 0) return [];
 
   return [
     `Warning: this Job has no Docker, so it will skip ${listOf(skippedIds)}.`,
-    `A skipped drill fails the Job. To accept that, add --allow-skips to \`drillbook run\` in ${script}.`,
+    "A skipped drill fails the Job. To accept that, append --allow-skips to the step `shard` at the end of drills.cronjob.yml.",
     "",
   ];
 }

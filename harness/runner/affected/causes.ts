@@ -30,7 +30,6 @@ const isTooling = picomatch(
     "**/{.npmrc,.yarnrc.yml,.nvmrc,.node-version,.tool-versions,drillbook*.tgz,drillbook*.patch}",
     "**/node_modules/**",
     "**/{.gitattributes,.gitignore,.gitmodules}",
-    "**/nightly.sh",
     ".github/{actions,workflows}/**",
     ".gitlab-ci.yml",
     ".gitlab/*.yml",

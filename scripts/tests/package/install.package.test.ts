@@ -29,7 +29,7 @@ test("installs the tarball with one lock file for Linux and a Mac, and leaves th
   await shell("npm install --save-dev ./$(npm pack --silent ../dist)");
 
   expect(await shell("npx drillbook list")).toContain("etcd-quorum-loss");
-  expect(await shell("ls node_modules/.bin")).toBe("drillbook");
+  expect(await shell("ls node_modules/.bin")).toBe("drillbook\ndrillbook-ci");
   expect(await shell('export NODE_OPTIONS="-r $PWD/as-mac.cjs"; npm ci; npx drillbook list')).toContain(
     "etcd-quorum-loss",
   );

@@ -20,7 +20,7 @@ afterAll(() => [ci, project].forEach((folder) => rmSync(folder, { recursive: tru
 
 /** Reports in a fresh clone, so that only the history branch carries over. Returns the URL of the artifact. */
 async function runNight(context: TestContext): Promise<URL> {
-  const drill = await shell("bash drills/nightly.sh run 1/1");
+  const drill = await shell("npx --no-install drillbook-ci run drills 1/1");
   if (drill.exitCode !== 0 && isUndecided(drill.all)) context.skip(drill.all.slice(-1000));
   expect(drill.exitCode, drill.all).toBe(0);
 
@@ -28,8 +28,10 @@ async function runNight(context: TestContext): Promise<URL> {
   const steps = [
     `git clone -q --depth 1 file://${project} .`,
     `mv ${project}/shards .`,
-    "bash drills/nightly.sh report-with-history --site",
-    "bash drills/nightly.sh push-history",
+    "npm ci",
+    "npx --no-install drillbook-ci report-with-history --site",
+    "git fetch --quiet reports/drill-history.bundle drill-history",
+    "git push origin FETCH_HEAD:refs/heads/drill-history",
     "mv reports artifact",
   ];
   const report = await shell(steps.join("\n"), job);

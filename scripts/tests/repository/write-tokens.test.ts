@@ -7,8 +7,6 @@ import { parse } from "yaml";
 const ROOT = join(import.meta.dirname, "../../..");
 const WORKFLOWS = globSync([".github/workflows/*.yml", "harness/cli/init/templates/github*.yml"], { cwd: ROOT });
 
-const PUSH_HISTORY = "bash __DRILLS__/nightly.sh push-history";
-
 /** All that a job with a write token may do. None of it installs a package, or runs what another job has made. */
 const TRUSTED_STEPS = new Set([
   "actions/checkout",
@@ -19,7 +17,8 @@ const TRUSTED_STEPS = new Set([
   "bash scripts/release.sh publish",
   "node .github/drill-issues.mjs reports/suite.json",
   'gh pr comment "$NUMBER" --body-file comment.md --edit-last --create-if-none',
-  PUSH_HISTORY,
+  "git fetch --quiet reports/drill-history.bundle drill-history",
+  "git push origin FETCH_HEAD:refs/heads/drill-history",
 ]);
 
 interface GitHubJob {

@@ -15,7 +15,7 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with: { fetch-depth: 2, persist-credentials: false } # the merge commit, whose first parent is the base
       - run: npm ci
-      - run: bash __DRILLS__/nightly.sh pull-request HEAD~
+      - run: npx --no-install drillbook-ci pull-request HEAD~
         env:
           DRILLBOOK_IMAGE: always
           DRILL_TIME_LIMIT: 50m # below timeout-minutes, so that there is time to report
