@@ -61,8 +61,8 @@ test("fails for a new drill that fails, and links to the artifact on GitHub", as
 
   expect(await checkChange(["passes"], "mv drills/passes drills/fails", "--accept-weakened")).toBe(1);
 
-  expect(terminal().out()).toContain(
-    "### fails: failed\n\nThe head was not compared with the base. There is no drills/fails/",
+  expect(terminal().out()).toMatch(
+    /^## .*\n\n### fails: failed\n\n[^]+The head was not compared with the base. There is no/,
   );
   expect(terminal().out()).toContain("report.html](<https://github.example/team/ops/actions/runs/7#artifacts>)");
 });

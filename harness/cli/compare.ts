@@ -33,7 +33,7 @@ import type { RunError } from "../runner/reporter.ts";
 import { makeRunFolder, newRunId } from "../runner/results/run-folder.ts";
 import type { CompareOptions, CompareRequest } from "../runner/series/compare.ts";
 import { selectOneDrill } from "../runner/series/series.ts";
-import type { Terminal } from "../runner/terminal/index.ts";
+import { annotateFailures, isOnGitHub, type Terminal } from "../runner/terminal/index.ts";
 
 interface Context {
   readonly caller: TaskCaller;
@@ -151,7 +151,7 @@ async function checkOrExplain(request: CompareRequest, context: ProjectContext):
     if (error.code === "interrupted") return asInterrupted(notFinished);
 
     const paragraphs = [...runErrors, error.message].flatMap((message) => message.split("\n"));
-    const section = { subject: request.drill.id, answer: "could not run", paragraphs, reports: [] };
+    const section = { subject: request.drill.id, answer: "could not run", hasFailed: true, paragraphs, reports: [] };
     return { outcome: OUTCOME_BY_ERROR_CODE[error.code], section };
   }
 }
@@ -201,10 +201,12 @@ async function requireReadableRunbook(drill: DrillSummary, terminal: Terminal): 
 
 async function compareVersions(request: CompareRequest, { caller, terminal }: Context): Promise<CheckedDrill> {
   const { base, head = "working tree" } = request.options;
-  const { isInterrupted, runbook, runs, ...comparison } = await runComparison(request, caller);
+  const { headResults, isInterrupted, runbook, runs, ...comparison } = await runComparison(request, caller);
+  annotateFailures(headResults, terminal);
 
   const reports = runs.map(({ name, reportDir }) => linkToReport(name, reportDir, terminal));
-  const section = sectionOfComparison(comparison, { runbook, base, head }, reports);
+  const hasFailed = headResults.some(({ outcome }) => outcome === "failed");
+  const section = { ...sectionOfComparison(comparison, { runbook, base, head }, reports), hasFailed };
   const checked = { outcome: OUTCOME_BY_VERDICT[comparison.verdict], section };
   return isInterrupted ? asInterrupted(checked) : checked;
 }
@@ -221,14 +223,19 @@ async function runHeadOnly(
   const out = makeRunFolder(resolve(terminal.cwd, options.out), `compare-${newRunId(drill.id)}`).runDir;
   const { suite, summary } = await runDrills([drill], { ...options, out, retries: 1 }, caller);
   if (summary.outcome === "refused") throw badInput(whyNotCompared);
+  annotateFailures(
+    summary.runs.map(({ result }) => result),
+    terminal,
+  );
 
   const paragraphs = [
-    `The head was not compared with the base. ${whyNotCompared}`,
-    ...suiteWarnings(suite),
     ...suite.drills.flatMap(outcomeReasons),
+    ...suiteWarnings(suite),
+    `The head was not compared with the base. ${whyNotCompared}`,
   ];
   const reports = summary.runs.map(({ outcome, reportDir }) => linkToReport(outcome, reportDir, terminal));
-  const section = { subject: drill.id, answer: summary.outcome, weakenings, paragraphs, reports };
+  const hasFailed = summary.outcome === "failed";
+  const section = { subject: drill.id, answer: summary.outcome, hasFailed, weakenings, paragraphs, reports };
 
   if (suite.interrupted) return asInterrupted({ outcome: suite.outcome, section });
   if (suite.outcome !== "passed" || weakenings.length === 0) return { outcome: suite.outcome, section };
@@ -242,8 +249,4 @@ function linkToReport(name: string, reportDir: string, terminal: Terminal): Repo
   // A file inside an artifact has no URL of its own.
   const { GITHUB_REPOSITORY, GITHUB_RUN_ID, GITHUB_SERVER_URL } = terminal.environment;
   return { name, path, url: `${GITHUB_SERVER_URL}/${GITHUB_REPOSITORY}/actions/runs/${GITHUB_RUN_ID}#artifacts` };
-}
-
-function isOnGitHub({ environment }: Terminal): boolean {
-  return environment["GITHUB_ACTIONS"] === "true";
 }

@@ -47,15 +47,16 @@ test.for([
   expect(compareOutcomes([{ base: PASSED, head }]).answer).toBe(answer);
 });
 
-test("begins with the changed lines, in one code block even if they contain a fence", () => {
+test("folds the changed lines at the end, in one code block even if they contain a fence", () => {
   const hunks = "@@ -1,2 +1,3 @@\n ```\n+@everyone";
 
   const blocks = fromMarkdown(commentOn(compareOutcomes([PASSING_PAIR]), hunks)).children;
 
-  expect(blocks.slice(0, 3)).toMatchObject([
-    { type: "heading" },
+  expect(blocks.slice(-4)).toMatchObject([
+    { value: "<details><summary>Changed files</summary>" },
     { type: "paragraph" },
     { lang: "diff", value: hunks },
+    { value: "</details>" },
   ]);
 });
 

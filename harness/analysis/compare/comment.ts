@@ -1,6 +1,6 @@
 /** Renders the Markdown comment for a pull request. */
 import { plural, printableLines } from "../../core/index.ts";
-import { joinMarkdownBlocks, markdownTable, mdEscape } from "../report/index.ts";
+import { collapsed, joinMarkdownBlocks, markdownTable, mdEscape } from "../report/index.ts";
 import type { Comparison } from "./compare.ts";
 import type { RunPair } from "./run-pair.ts";
 
@@ -22,6 +22,8 @@ export interface ReportLink {
 export interface CommentSection {
   readonly subject: string;
   readonly answer: string;
+  /** Set if the head has failed or could not run. `paragraphs` then begin with the cause. */
+  readonly hasFailed?: boolean;
   /** How the change has made the drill easier to pass. */
   readonly weakenings?: readonly string[];
   readonly paragraphs: readonly string[];
@@ -55,7 +57,8 @@ export function sectionOfComparison(
 /** Renders the comment on one drill. */
 export function renderComment(section: CommentSection, changes: ChangedLines, acceptWeakened = false): string {
   const weakenings = renderWeakenings(section.weakenings ?? [], acceptWeakened);
-  return joinMarkdownBlocks([headingOf(section), ...weakenings, ...renderChanges(changes), ...bodyOf(section)]);
+  const body = section.hasFailed ? [...bodyOf(section), ...weakenings] : [...weakenings, ...bodyOf(section)];
+  return joinMarkdownBlocks([headingOf(section), ...body, renderChanges(changes)]);
 }
 
 /** Renders the comment on all drills of a project. */
@@ -83,10 +86,11 @@ export function renderProjectComment(
 
   return joinMarkdownBlocks([
     `## ${tally.join("; ") || "No drills"}`,
+    ...sections.filter(({ hasFailed }) => hasFailed).flatMap(renderSection),
     ...renderWeakenings(weakenings, acceptWeakened),
-    ...renderChanges(changes),
+    ...sections.filter(({ hasFailed }) => !hasFailed).flatMap(renderSection),
     markdownTable(["drill", "result", "why it was or wasn't selected"], rows).join("\n"),
-    ...sections.flatMap((section) => [headingOf(section), ...bodyOf(section)]),
+    renderChanges(changes),
   ]);
 }
 
@@ -98,6 +102,10 @@ function renderWeakenings(weakenings: readonly string[], isAccepted: boolean): r
     : "To accept this, a reviewer adds the label `accept-weakened-drills` to the pull request, or runs `compare` with `--accept-weakened`. After another push, remove the label and add it again. A drill that fails cannot be accepted.";
   const items = weakenings.map((text) => `- ${mdEscape(truncate(text))}`);
   return [`**This change weakens your drills${isAccepted ? " (accepted)" : ""}:**`, items.join("\n"), consent];
+}
+
+function renderSection(section: CommentSection): readonly string[] {
+  return [headingOf(section), ...bodyOf(section)];
 }
 
 function headingOf({ answer, subject }: CommentSection): string {
@@ -112,9 +120,11 @@ function bodyOf({ paragraphs, reports, table }: CommentSection): readonly string
   return [...blocks, links.join("\n")];
 }
 
-function renderChanges({ files, omittedCount }: ChangedLines): readonly string[] {
+function renderChanges({ files, omittedCount }: ChangedLines): string {
   const blocks = files.flatMap(({ hunks, path }) => [`Changed: **${mdEscape(path)}**`, renderHunks(hunks)]);
-  return omittedCount === 0 ? blocks : [...blocks, `Not shown: ${plural(omittedCount, "more changed file")}.`];
+  if (omittedCount > 0) blocks.push(`Not shown: ${plural(omittedCount, "more changed file")}.`);
+
+  return collapsed("Changed files", joinMarkdownBlocks(blocks).trim());
 }
 
 function renderHunks(hunks: string): string {

@@ -4,7 +4,13 @@ import type { InterventionHandler } from "../../drill/debug/pause.ts";
 import { CONTROLS } from "../../ledger/index.ts";
 import { MAX_RETRIES, type RunOptions } from "../../runner/request.ts";
 import type { SuiteRun } from "../../runner/suite/run-suite.ts";
-import { requireInteractive, TerminalReporter, writeText, type Terminal } from "../../runner/terminal/index.ts";
+import {
+  annotateFailures,
+  requireInteractive,
+  TerminalReporter,
+  writeText,
+  type Terminal,
+} from "../../runner/terminal/index.ts";
 import { EXIT_CODES_HELP, type CommandContext } from "../command.ts";
 import { confirmAt } from "../confirm.ts";
 import { watchInterrupts } from "../interrupts.ts";
@@ -101,6 +107,9 @@ export function addRunCommand(program: Command, { exitWith, overrides, terminal 
     .addHelpText("after", EXIT_CODES_HELP)
     .action(async (selectors: string[], flags: RunFlags) => {
       const suiteRun = await run(selectors, { ...flags, ...overrides }, terminal);
+      const results = suiteRun.summary.runs.map(({ result }) => result);
+      annotateFailures(results, terminal);
+
       if (flags.json) await writeText(terminal.stdout, await jsonOf(suiteRun));
 
       exitWith(exitCodeOfRun(suiteRun));

@@ -3,8 +3,8 @@ import type { SkeletonChoices } from "../../runbook/skeleton/index.ts";
 import type { CatalogueEntry } from "../../runner/load/catalogue.ts";
 import type { Project } from "./project.ts";
 import type { Prompts } from "./prompts.ts";
-import { toAnnotation, toJson, toSarif } from "./formats.ts";
-import { writeText, type Terminal } from "../../runner/terminal/index.ts";
+import { toJson, toSarif } from "./formats.ts";
+import { toAnnotation, writeText, type Terminal } from "../../runner/terminal/index.ts";
 import { printableJson, printableLines, redactTexts, type Diagnostic } from "../../core/index.ts";
 
 export interface ReadArguments {
@@ -48,7 +48,7 @@ interface Output {
 
 /** Prints the output in the chosen format, without secrets. */
 export async function print(output: Output, { command, terminal }: ReadContext): Promise<void> {
-  await writeText(terminal.stdout, `${render(withoutSecrets(output), command.format)}\n`);
+  await writeText(terminal.stdout, `${render(withoutSecrets(output), command.format, terminal.cwd)}\n`);
 }
 
 /** Redacts each text before a format escapes it. A secret can span the lines of a paragraph. */
@@ -57,8 +57,8 @@ function withoutSecrets(output: Output): Output {
   return redactTexts({ ...output, paragraphs });
 }
 
-function render({ diagnostics, json, paragraphs }: Output, format: ReadArguments["format"]): string {
-  if (format === "github") return diagnostics.map(toAnnotation).join("\n");
+function render({ diagnostics, json, paragraphs }: Output, format: ReadArguments["format"], cwd: string): string {
+  if (format === "github") return diagnostics.map((diagnostic) => toAnnotation(diagnostic, cwd)).join("\n");
   if (format === "sarif") return printableJson(toSarif(diagnostics));
   if (format === "json") return printableJson({ ...json, diagnostics: diagnostics.map(toJson) });
 

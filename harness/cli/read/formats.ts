@@ -1,12 +1,5 @@
-/** Formats diagnostics for the terminal, for code scanning, and for GitHub Actions. */
-import { describeDiagnostic, printable, withSeverity, type Diagnostic, type Severity } from "../../core/index.ts";
-
-const ANNOTATION_BY_SEVERITY: Readonly<Record<Severity, string>> = {
-  question: "error",
-  warning: "warning",
-  error: "error",
-  note: "notice",
-};
+/** Formats diagnostics for the terminal and for code scanning. */
+import { describeDiagnostic, withSeverity, type Diagnostic } from "../../core/index.ts";
 
 /** Formats an error or a note as a compiler does. */
 export function formatMistake(mistake: Diagnostic): string {
@@ -33,14 +26,4 @@ export function toSarif(diagnostics: readonly Diagnostic[]): object {
 
   const rules = [...new Set(mistakes.map(({ rule }) => rule))].map((id) => ({ id }));
   return { version: "2.1.0", runs: [{ tool: { driver: { name: "Drillbook", rules } }, results }] };
-}
-
-/** https://docs.github.com/actions/reference/workflows-and-actions/workflow-commands */
-export function toAnnotation(diagnostic: Diagnostic): string {
-  const { file, line, rule, severity } = diagnostic;
-  const escape = (text: string): string => printable(text.replaceAll(/[%\r\n]/g, encodeURIComponent));
-
-  const path = escape(file).replaceAll(/[:,]/g, encodeURIComponent);
-  const text = escape(`${describeDiagnostic(diagnostic)} [${rule}]`);
-  return `::${ANNOTATION_BY_SEVERITY[severity]} file=${path},line=${line}::${text}`;
 }

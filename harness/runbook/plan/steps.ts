@@ -262,10 +262,11 @@ function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: numbe
   const startedUnit = planned.shells.length === 0 ? unitStartedBy(command) : undefined;
   if (startedUnit !== undefined) step.startedUnit = startedUnit;
 
-  for (const variable of hiddenValuesIn(command, source)) {
-    const field = source.plan.secrets?.includes(variable) ? "usedSecrets" : "usedOutputs";
-    step[field] = [...(step[field] ?? []), variable];
-  }
+  const usedValues = Object.groupBy(hiddenValuesIn(command, source), (variable) =>
+    source.plan.secrets?.includes(variable) ? "usedSecrets" : "usedOutputs",
+  );
+  Object.assign(step, usedValues);
+
   if (entry.saveOutput !== undefined) {
     const output = typeof entry.saveOutput === "string" ? { name: entry.saveOutput } : entry.saveOutput;
     step.savedOutput = { ...output, printScript: printOutputScriptOf(planned) };

@@ -19,12 +19,35 @@ export function changedLinesOf(causes: readonly SelectionCause[], refs: Refs, ro
     for (const ref of [refs.base, refs.head]) tryOr(() => addSecretsAt(ref, path, root), undefined);
   }
 
-  const files = paths.slice(0, MAX_FILES).map((path) => ({ path, hunks: redact(hunksOf(path, refs, root)) }));
+  const files = paths.slice(0, MAX_FILES).map((path) => {
+    const hunks = hunksOf(path, refs, root);
+    return { path, hunks: redact(isPlan(path) ? withoutReviewMarks(hunks) : hunks) };
+  });
   return { files, omittedCount: paths.length - files.length };
 }
 
 function isPlan(path: string): boolean {
   return path === defaultPlanPath(path);
+}
+
+/** Leaves out the lines under the plan's `reviewed`, and the hunks that change nothing else. */
+function withoutReviewMarks(diff: string): string {
+  const hunks = diff.split(/\n(?=@@)/).map((hunk) => {
+    const [header = "", ...lines] = hunk.split("\n");
+
+    // Git ends a hunk's header with the last line before it that is not indented.
+    const startsInMarks = header.includes("@@ reviewed:");
+    const isInMarks = { base: startsInMarks, head: startsInMarks };
+    const keptLines = lines.filter((line) => {
+      const key = /^.([^\s#][^:]*):/.exec(line)?.[1];
+      if (key !== undefined && !line.startsWith("+")) isInMarks.base = key === "reviewed";
+      if (key !== undefined && !line.startsWith("-")) isInMarks.head = key === "reviewed";
+      return line.startsWith("-") ? !isInMarks.base : !isInMarks.head;
+    });
+
+    return keptLines.some((line) => /^[+-]\s*\S/.test(line)) ? [header, ...keptLines] : [];
+  });
+  return hunks.flat().join("\n");
 }
 
 function addSecretsAt(ref: string | undefined, path: string, root: string): void {

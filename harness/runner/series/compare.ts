@@ -12,6 +12,7 @@ import {
   type PartialPair,
   type RunPair,
 } from "../../analysis/compare/index.ts";
+import type { DrillResult } from "../../analysis/judge/index.ts";
 import { concessionsOf, proseOf, runReport } from "../../analysis/report/index.ts";
 import type { DrillInputs } from "../affected/inputs.ts";
 import type { Refs } from "../git/changes.ts";
@@ -43,6 +44,7 @@ export interface RunbookComparison extends Comparison {
   readonly runbook: string;
   /** Set if a signal ended the comparison. The result then covers the runs that had finished. */
   readonly isInterrupted: boolean;
+  readonly headResults: readonly DrillResult[];
   /** All runs, including the discarded ones. `reportDir` is absolute. */
   readonly runs: readonly { readonly name: string; readonly reportDir: string }[];
 }
@@ -99,7 +101,8 @@ export async function compareRunbooks(request: CompareRequest, caller: Caller): 
 
   const comparison = compareOutcomes(runs.pairs, { acceptWeakened, members, extraRuns: runs.extraRuns });
   const runbook = relative(cwd, resolve(cwd, options.runbook ?? drill.runbook));
-  return { ...comparison, runbook, isInterrupted: series.isInterrupted, runs: listRuns(runs, out) };
+  const headResults = [...runs.pairs, ...runs.extraRuns].map(({ head }) => head.result);
+  return { ...comparison, runbook, headResults, isInterrupted: series.isInterrupted, runs: listRuns(runs, out) };
 }
 
 /** Both versions share an image. If it had a package that the working tree has removed, the removal would go untested. */

@@ -10,3 +10,4 @@ export {
   type InteractiveTerminal,
   type Terminal,
 } from "./terminal.ts";
+export { annotateFailures, isOnGitHub, toAnnotation } from "./annotations.ts";

@@ -74,14 +74,19 @@ test("fails a GitHub pull request that breaks a runbook, and names the line", as
     "trap 'sed s/^/comment:/ comment.md' EXIT",
   ];
 
-  const { all, exitCode } = await job([...prepare, ...steps], {});
+  const { all, exitCode } = await job([...prepare, ...steps], {
+    GITHUB_ACTIONS: "true",
+    GITHUB_STEP_SUMMARY: "/dev/null",
+  });
   if (isUndecided(all)) context.skip(all.slice(-1000));
   expect(exitCode, all).toBe(1);
 
   const comment = all.match(/(?<=^comment:).*/gm)?.join("\n") ?? "";
   expect(comment.match(/^### .*/gm)).toEqual(["### drills/second/runbook.md: no longer works"]);
-  expect(comment).toMatch(/^\+false$[^]*^\| first \| not run \|/m);
+  expect(comment).toMatch(/^\| first \| not run \|[^]*^<details>[^]*^\+false$/m);
   expect(comment).toMatch(/^Head: [^]*drills\/second\/runbook\.md:3/m);
+  expect(all).toMatch(/^::error file=drills\/second\/runbook\.md,line=3::/m);
+  expect(all).not.toContain("uncommitted changes");
 });
 
 test("adds a failed GitLab run to the history branch", async (context) => {
