@@ -88,7 +88,7 @@ test.for([
 ] as const)("exits with 4 if the change %s", async ([, change]) => {
   expect(await checkChange(["passes"], change)).toBe(4);
 
-  expect(terminal().out()).toMatch(/^## passes: removed.*\n\n.*weakens.*\n\n- passes: The drill was removed/);
+  expect(terminal().out()).toMatch(/^## passes: removed.*\n\n.*have changed[^]*\| passes \| a drill \| /);
 });
 
 function commitDrill(id: string, source: string): void {
@@ -104,10 +104,8 @@ test("lists a removed case, and the raised RTO of a drill that has no runbook to
 
   expect(await drillbook("compare", "--base=HEAD~", "--fail-on=worse")).toBe(4);
 
-  expect(terminal().out()).toContain(
-    "- passes.dropped: The drill was removed or renamed.\n- passes.kept: The RTO was raised from 5m to 1h.",
-  );
-  expect(terminal().out()).toContain("### passes.kept: passes a weakened drill");
+  expect(terminal().out()).toContain("| passes.dropped | a drill | none |\n| passes.kept: objectives.rto | 5m | 1h |");
+  expect(terminal().out()).toContain("### passes.kept: passes a changed drill");
 });
 
 test("asks for consent if the base of a drill does not load", async () => {
@@ -115,7 +113,7 @@ test("asks for consent if the base of a drill does not load", async () => {
   commitDrill("passes", drillSource("runbook: null"));
 
   expect(await drillbook("compare", "--base=HEAD~", "--fail-on=worse")).toBe(4);
-  expect(terminal().out()).toMatch(/may have been weakened.*typo/);
+  expect(terminal().out()).toMatch(/does not load.*typo/);
 });
 
 test("names the one member for which a drill fails with --each-member", async () => {

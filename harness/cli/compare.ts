@@ -6,7 +6,7 @@ import {
   renderComment,
   renderProjectComment,
   sectionOfComparison,
-  WEAKENED_ANSWER,
+  type Difference,
   type DrillAccount,
   type ReportLink,
   type CommentSection,
@@ -17,14 +17,14 @@ import { read } from "./read/read.ts";
 import { outcomeReasons, suiteWarnings } from "../analysis/report/index.ts";
 import { findCauses } from "../runner/affected/causes.ts";
 import { changedLinesOf } from "../runner/affected/changed-lines.ts";
-import { findInputs } from "../runner/affected/inputs.ts";
+import { findCase, findInputs } from "../runner/affected/inputs.ts";
 import { selectAffectedDrills } from "../runner/affected/select.ts";
 import {
-  findDeclaredWeakenings,
+  compareDrills,
+  findDifferencesOf,
   findRemovedDrills,
   readBaseDrills,
-  type DeclaredCriteria,
-} from "../runner/affected/weakened-drills.ts";
+} from "../runner/affected/changed-drills.ts";
 import { changedFiles } from "../runner/git/changes.ts";
 import { repositoryRootOf } from "../runner/git/repository.ts";
 import { projectDrillsDir } from "../runner/load/catalogue.ts";
@@ -38,10 +38,6 @@ import { annotateFailures, isOnGitHub, type Terminal } from "../runner/terminal/
 interface Context {
   readonly caller: TaskCaller;
   readonly terminal: Terminal;
-}
-
-interface ProjectContext extends Context {
-  readonly baseDrills: readonly DeclaredCriteria[];
 }
 
 interface CompareResult {
@@ -75,10 +71,12 @@ export async function compareOneDrill(
   if (drill.loadError !== undefined) throw badInput(drill.loadError);
 
   const root = repositoryRootOf(cwd);
-  const inputs = await findInputs(drill, options.runbook && resolve(cwd, options.runbook));
+  const inputs = await findInputs(drill, cwd, options.runbook && resolve(cwd, options.runbook));
   const causes = findCauses(drill.file, inputs, { root, changed: changedFiles(options, root), untracked: [] });
 
-  const { outcome, section } = await compareVersions({ drill, inputs, options }, context);
+  const request = { drill, inputs, options };
+  const differences = await findDifferencesOf(request, cwd);
+  const { outcome, section } = withDifferences(await compareVersions(request, context), differences, options);
   const changes = changedLinesOf(causes, options, root);
   const comment = renderComment(redactTexts(section), changes, options.acceptWeakened);
   return { comment, outcomes: [outcome] };
@@ -107,14 +105,16 @@ export async function compareAffectedDrills(options: CompareOptions, context: Co
   }
 
   const accounts: DrillAccount[] = [];
-  const outcomes: Outcome[] = removedDrills.length > 0 ? [outcomeOfWeakening(options)] : [];
-  for (const { causes, drill, inputs, reason } of decisions) {
+  const outcomes: Outcome[] = removedDrills.length > 0 ? [outcomeOfChange(options)] : [];
+  for (const { causes, drill, inputs, loaded, reason } of decisions) {
     if (causes.length === 0) {
       accounts.push({ drillId: drill.id, reason });
       continue;
     }
 
-    const { outcome, section } = await checkOrExplain({ drill, inputs, options }, { ...context, baseDrills });
+    const checked = await checkOrExplain({ drill, inputs, options }, context);
+    const differences = compareDrills(findCase(baseDrills, drill.id), loaded);
+    const { outcome, section } = withDifferences(checked, differences, options);
     accounts.push({ drillId: drill.id, reason, section });
     outcomes.push(outcome);
   }
@@ -127,12 +127,24 @@ export async function compareAffectedDrills(options: CompareOptions, context: Co
   };
 }
 
-function outcomeOfWeakening({ acceptWeakened }: CompareOptions): Outcome {
+/** A drill that has changed passes only with consent. */
+function withDifferences(
+  checked: CheckedDrill,
+  differences: readonly Difference[],
+  options: CompareOptions,
+): CheckedDrill {
+  const section = { ...checked.section, differences };
+  if (checked.outcome !== "passed" || differences.length === 0) return { ...checked, section };
+
+  return { outcome: outcomeOfChange(options), section: { ...section, answer: "passes a changed drill" } };
+}
+
+function outcomeOfChange({ acceptWeakened }: CompareOptions): Outcome {
   return acceptWeakened ? "passed" : "inconclusive";
 }
 
 /** Turns an error into a section of the comment, so that the other drills still run. */
-async function checkOrExplain(request: CompareRequest, context: ProjectContext): Promise<CheckedDrill> {
+async function checkOrExplain(request: CompareRequest, context: Context): Promise<CheckedDrill> {
   const { caller } = context;
   const notFinished: CheckedDrill = {
     outcome: "interrupted",
@@ -163,7 +175,7 @@ function asInterrupted({ outcome, section }: CheckedDrill): CheckedDrill {
   return { outcome: worstOutcome([outcome, "interrupted"]), section: { ...section, answer, paragraphs } };
 }
 
-async function checkDrill(request: CompareRequest, context: ProjectContext): Promise<CheckedDrill> {
+async function checkDrill(request: CompareRequest, context: Context): Promise<CheckedDrill> {
   const { drill } = request;
   if (drill.loadError !== undefined) throw badInput(drill.loadError);
   await requireReadableRunbook(drill, context.terminal);
@@ -215,10 +227,8 @@ async function compareVersions(request: CompareRequest, { caller, terminal }: Co
 async function runHeadOnly(
   { drill, options }: CompareRequest,
   whyNotCompared: string,
-  { baseDrills, caller, terminal }: ProjectContext,
+  { caller, terminal }: Context,
 ): Promise<CheckedDrill> {
-  const weakenings = await findDeclaredWeakenings(drill, baseDrills, terminal.cwd);
-
   // A subdirectory keeps these runs out of `history`.
   const out = makeRunFolder(resolve(terminal.cwd, options.out), `compare-${newRunId(drill.id)}`).runDir;
   const { suite, summary } = await runDrills([drill], { ...options, out, retries: 1 }, caller);
@@ -235,11 +245,10 @@ async function runHeadOnly(
   ];
   const reports = summary.runs.map(({ outcome, reportDir }) => linkToReport(outcome, reportDir, terminal));
   const hasFailed = summary.outcome === "failed";
-  const section = { subject: drill.id, answer: summary.outcome, hasFailed, weakenings, paragraphs, reports };
+  const section = { subject: drill.id, answer: summary.outcome, hasFailed, paragraphs, reports };
 
-  if (suite.interrupted) return asInterrupted({ outcome: suite.outcome, section });
-  if (suite.outcome !== "passed" || weakenings.length === 0) return { outcome: suite.outcome, section };
-  return { outcome: outcomeOfWeakening(options), section: { ...section, answer: WEAKENED_ANSWER } };
+  const checked = { outcome: suite.outcome, section };
+  return suite.interrupted ? asInterrupted(checked) : checked;
 }
 
 function linkToReport(name: string, reportDir: string, terminal: Terminal): ReportLink {

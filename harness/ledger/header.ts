@@ -283,14 +283,6 @@ const spec = z.strictObject({
   replacesCluster: z.literal(true).exactOptional(),
   /** The prefixes of the keys that other clients own. */
   clientPrefixes: z.array(authored).exactOptional(),
-  /** The prefixes of the keys that the recovery may delete. Ledgers of 0.6.0 and earlier lack this and the next four. */
-  mayDelete: z.array(authored).exactOptional(),
-  /** Set if the drill passes although the cluster recovers without the runbook. */
-  maySelfHeal: z.literal(true).exactOptional(),
-  /** Set if the drill takes two backups, to check that the runbook restores the newer one. */
-  hasEarlierBackup: z.literal(true).exactOptional(),
-  /** The digest of each check in `verify`, by name. It covers the check's command or function, and its options. */
-  verifyDigests: z.record(text, safe).exactOptional(),
   /** Set if the fault can choose any member, as with `targets: "one"`. */
   choosesAnyMember: z.literal(true).exactOptional(),
   /** What the platform has in place of the real thing. Older ledgers do not say. */
@@ -369,19 +361,6 @@ const codeForm = z.enum(["script", "playbook", "function"]);
 /** The forms of a runbook besides Markdown. */
 export type CodeForm = Infer<typeof codeForm>;
 
-const waiver = z.strictObject({
-  /**
-   * - `other-variant`: the command's `if` excludes it from this drill.
-   * - `reordered`: it runs in another order than the runbook has. `command` then also has the plan's reason.
-   * - `replaced`: the plan supplies the command.
-   * - `substituted`: the plan replaces literal text in all commands. `command` then has both texts.
-   */
-  how: z.enum(["skipped", "other-variant", "replaced", "substituted", "may-fail", "must-fail", "retried", "reordered"]),
-  command: authored,
-});
-/** A command of the runbook that need not succeed as it is written, because the plan says so. */
-export type Waiver = Infer<typeof waiver>;
-
 const reorderedEntry = z.strictObject({ line: id, reason: authored });
 /** A block or paragraph that runs in another order than the runbook has, with the plan's reason. */
 export type ReorderedEntry = Infer<typeof reorderedEntry>;
@@ -424,8 +403,6 @@ const runbook = z.strictObject({
       /** Ledgers of 0.7.0 and earlier have none. */
       reordered: z.array(reorderedEntry).exactOptional(),
       skippedSections: z.array(authored),
-      /** Includes the commands of the skipped sections. Ledgers of 0.6.0 and earlier have none. */
-      waivers: z.array(waiver).exactOptional(),
       /** The lines of text that nobody has confirmed. With any, the run cannot pass. */
       unreviewed: z.array(id),
     })

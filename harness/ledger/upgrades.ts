@@ -100,8 +100,30 @@ const ONE_RULE: Upgrade = {
   },
 };
 
+/** `compare` read a list of allowances from the header. Now it compares the drills themselves. */
+const WITHOUT_WAIVERS: Upgrade = {
+  header: (header) => {
+    const spec = omit(header["spec"], ["mayDelete", "maySelfHeal", "hasEarlierBackup", "verifyDigests"]);
+    const runbook = header["runbook"] as RawLine | null | undefined;
+    if (runbook?.["plan"] === undefined) return { ...header, spec };
+
+    return { ...header, spec, runbook: { ...runbook, plan: omit(runbook["plan"], ["waivers"]) } };
+  },
+};
+
+function omit(record: unknown, names: readonly string[]): RawLine {
+  return Object.fromEntries(Object.entries(record as RawLine).filter(([name]) => !names.includes(name)));
+}
+
 /** Oldest first. Append to this list, and never change an upgrade that has been released. */
-const UPGRADES: readonly Upgrade[] = [FIXED_RATES, COUNTED_WRITES, PLAN_TO_SPEC, WITHOUT_INTERRUPT, ONE_RULE];
+const UPGRADES: readonly Upgrade[] = [
+  FIXED_RATES,
+  COUNTED_WRITES,
+  PLAN_TO_SPEC,
+  WITHOUT_INTERRUPT,
+  ONE_RULE,
+  WITHOUT_WAIVERS,
+];
 
 /** The schema version that this Drillbook writes. */
 export const LEDGER_SCHEMA_VERSION: number = OLDEST_SCHEMA_VERSION + UPGRADES.length;

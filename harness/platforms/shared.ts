@@ -23,7 +23,9 @@ export interface PlatformWorkloadOptions {
 
 /** The folder of the file that has called the platform's function. Call it right there. */
 export function folderOfCaller(): string {
-  const file = getCallSites(3)[2]?.scriptName ?? "";
+  // While `compare` loads a drill, a function of record-calls.ts is in between.
+  const callers = getCallSites(4).slice(2);
+  const file = callers.find(({ functionName }) => functionName !== "callAndRecord")?.scriptName ?? "";
   return dirname(file.startsWith("file:") ? fileURLToPath(file) : file);
 }
 

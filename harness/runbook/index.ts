@@ -12,7 +12,8 @@ export {
   type RunbookSource,
 } from "./plan/plan-file.ts";
 export { changedStepsOf, type ChangedStep } from "./plan/changed-steps.ts";
-export { SAME_SHELL, type Plan } from "./plan/plan.ts";
+export type { LocatedEntry } from "./plan/locate-entries.ts";
+export { buildPlan, SAME_SHELL, type Plan } from "./plan/plan.ts";
 export { ask, locationIn, type Question } from "./plan/question.ts";
 export { resolvePlan } from "./plan/resolve.ts";
 export type { PlannedCommand } from "./plan/planned-command.ts";

@@ -1,7 +1,7 @@
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { expect, test } from "vitest";
 import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { patchEntries, withSpec } from "../../../fixtures/ledgers/edit.ts";
+import { patchEntries } from "../../../fixtures/ledgers/edit.ts";
 import { judge } from "../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { renderComment, sectionOfComparison } from "./comment.ts";
@@ -35,16 +35,6 @@ test("names a discarded failure of the base without holding it against the head"
 
   expect(comment).toContain("### restore.md: still works\n");
   expect(comment).toMatch(/^In that pair, the base failed .*replace-first/m);
-});
-
-test.for([
-  ["still works", 0.5],
-  ["passes a weakened drill", 2],
-] as const)("answers %s if the head multiplies its RTO by %d", ([answer, factor]) => {
-  const { objectives } = healthyLedger().header.spec;
-  const head = runOf(withSpec(healthyLedger(), { objectives: { ...objectives, rtoMs: objectives.rtoMs * factor } }));
-
-  expect(compareOutcomes([{ base: PASSED, head }]).answer).toBe(answer);
 });
 
 test("folds the changed lines at the end, in one code block even if they contain a fence", () => {

@@ -2,6 +2,7 @@
 import { plural, printableLines } from "../../core/index.ts";
 import { collapsed, joinMarkdownBlocks, markdownTable, mdEscape } from "../report/index.ts";
 import type { Comparison } from "./compare.ts";
+import type { Difference } from "./fields.ts";
 import type { RunPair } from "./run-pair.ts";
 
 /** The changes that may affect the drills, the most relevant first. */
@@ -24,8 +25,8 @@ export interface CommentSection {
   readonly answer: string;
   /** Set if the head has failed or could not run. `paragraphs` then begin with the cause. */
   readonly hasFailed?: boolean;
-  /** How the change has made the drill easier to pass. */
-  readonly weakenings?: readonly string[];
+  /** The changes to the drill itself that need consent. */
+  readonly differences?: readonly Difference[];
   readonly paragraphs: readonly string[];
   readonly table?: { readonly columns: readonly string[]; readonly rows: Comparison["rows"]; readonly note: string };
   readonly reports: readonly ReportLink[];
@@ -43,21 +44,22 @@ export interface DrillAccount {
 /** GitHub refuses a comment of over 65,536 characters, and the pull request itself has the whole diff. */
 const MAX_LINES_PER_FILE = 20;
 const MAX_LINE_LENGTH = 400;
+const MAX_DIFFERENCES = 50;
 
 export function sectionOfComparison(
-  { answer, methodNote, reasons, rows, weakenings }: Comparison,
+  { answer, methodNote, reasons, rows }: Comparison,
   names: Record<"runbook" | keyof RunPair, string>,
   reports: readonly ReportLink[],
 ): CommentSection {
   const columns = ["", `base: ${names.base}`, `head: ${names.head}`];
   const table = { columns, rows, note: methodNote };
-  return { subject: names.runbook, answer, weakenings, paragraphs: reasons, table, reports };
+  return { subject: names.runbook, answer, paragraphs: reasons, table, reports };
 }
 
 /** Renders the comment on one drill. */
 export function renderComment(section: CommentSection, changes: ChangedLines, acceptWeakened = false): string {
-  const weakenings = renderWeakenings(section.weakenings ?? [], acceptWeakened);
-  const body = section.hasFailed ? [...bodyOf(section), ...weakenings] : [...weakenings, ...bodyOf(section)];
+  const differences = renderDifferences(section.differences ?? [], acceptWeakened);
+  const body = section.hasFailed ? [...bodyOf(section), ...differences] : [...differences, ...bodyOf(section)];
   return joinMarkdownBlocks([headingOf(section), ...body, renderChanges(changes)]);
 }
 
@@ -79,29 +81,43 @@ export function renderProjectComment(
   const rows = entries.map(({ answer, drillId, reason }) => [drillId, answer, reason]);
 
   const sections = accounts.flatMap(({ section }) => section ?? []);
-  const weakenings = [
-    ...removedDrills.map((drillId) => `${drillId}: The drill was removed or renamed.`),
-    ...accounts.flatMap(({ drillId, section }) => section?.weakenings?.map((text) => `${drillId}: ${text}`) ?? []),
+  const differences = [
+    ...removedDrills.map((drillId) => ({ subject: drillId, before: "a drill", after: undefined })),
+    ...accounts.flatMap(({ drillId, section }) =>
+      (section?.differences ?? []).map((difference) => ({
+        ...difference,
+        subject: `${drillId}: ${difference.subject}`,
+      })),
+    ),
   ];
 
   return joinMarkdownBlocks([
     `## ${tally.join("; ") || "No drills"}`,
     ...sections.filter(({ hasFailed }) => hasFailed).flatMap(renderSection),
-    ...renderWeakenings(weakenings, acceptWeakened),
+    ...renderDifferences(differences, acceptWeakened),
     ...sections.filter(({ hasFailed }) => !hasFailed).flatMap(renderSection),
     markdownTable(["drill", "result", "why it was or wasn't selected"], rows).join("\n"),
     renderChanges(changes),
   ]);
 }
 
-function renderWeakenings(weakenings: readonly string[], isAccepted: boolean): readonly string[] {
-  if (weakenings.length === 0) return [];
+function renderDifferences(differences: readonly Difference[], isAccepted: boolean): readonly string[] {
+  if (differences.length === 0) return [];
 
   const consent = isAccepted
     ? "This was accepted with `--accept-weakened`. That does not cover a drill that fails."
     : "To accept this, a reviewer adds the label `accept-weakened-drills` to the pull request, or runs `compare` with `--accept-weakened`. After another push, remove the label and add it again. A drill that fails cannot be accepted.";
-  const items = weakenings.map((text) => `- ${mdEscape(truncate(text))}`);
-  return [`**This change weakens your drills${isAccepted ? " (accepted)" : ""}:**`, items.join("\n"), consent];
+  const rows = differences
+    .slice(0, MAX_DIFFERENCES)
+    .map(({ after, before, subject }) => [subject, before, after].map((text) => truncate(text ?? "none")));
+  const omittedCount = differences.length - rows.length;
+
+  return [
+    `**The drills themselves have changed${isAccepted ? " (accepted)" : ""}:**`,
+    markdownTable(["what", "before", "after"], rows).join("\n"),
+    omittedCount > 0 ? `Not shown: ${plural(omittedCount, "more difference")}.` : "",
+    consent,
+  ];
 }
 
 function renderSection(section: CommentSection): readonly string[] {

@@ -65,7 +65,7 @@ function suggestDebugging(runs: readonly PartialPair[]): readonly string[] {
 }
 
 function describeUntriedMembers([pair]: readonly RunPair[]): readonly string[] {
-  const { requirements = [], voters = 1 } = pair?.head.result.criteria ?? {};
-  const hasChoice = voters > 1 && requirements.some(({ kind }) => kind === "any-member");
+  const { choosesAnyMember = false, voters = 1 } = pair?.head.result.criteria ?? {};
+  const hasChoice = voters > 1 && choosesAnyMember;
   return hasChoice ? ["The seed chose which member to break. To try every member, add --each-member."] : [];
 }

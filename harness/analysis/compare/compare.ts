@@ -1,6 +1,6 @@
 /** Compares two versions of a runbook from pairs of runs with the same seed. */
-import { unique, type Outcome } from "../../core/index.ts";
-import { findWeakenings, summaryOutcome, type DrillResult } from "../judge/index.ts";
+import type { Outcome } from "../../core/index.ts";
+import { summaryOutcome, type DrillResult } from "../judge/index.ts";
 import { describeDowntimes, lossRow, recoveryRow, summarizeConcessions } from "../report/index.ts";
 import { describeDiscardedPairs, qualifyAnswer } from "./discarded-pairs.ts";
 import { compareMembers } from "./compare-members.ts";
@@ -11,8 +11,6 @@ type Verdict = "worse" | "inconclusive" | "better" | "no difference";
 /** The overall verdict is the first of these that the pair or any member has. */
 const VERDICT_PRECEDENCE: readonly Verdict[] = ["worse", "inconclusive", "better", "no difference"];
 
-export const WEAKENED_ANSWER = "passes a weakened drill";
-
 export const OUTCOME_BY_VERDICT: Readonly<Record<Verdict, Outcome>> = {
   worse: "failed",
   inconclusive: "inconclusive",
@@ -21,20 +19,12 @@ export const OUTCOME_BY_VERDICT: Readonly<Record<Verdict, Outcome>> = {
 };
 
 export interface ComparisonOptions {
-  /** Whether a reviewer has accepted a weakened drill. */
-  readonly acceptWeakened?: boolean | undefined;
   /** The members that `--each-member` must try, and the runs that it has added to the pairs. */
   readonly members?: readonly string[];
   readonly extraRuns?: readonly PartialPair[];
 }
 
-export interface Comparison extends PairComparison {
-  /** How the head is easier to pass than the base, in sentences. */
-  readonly weakenings: readonly string[];
-}
-
-/** What the pairs alone show. */
-interface PairComparison {
+export interface Comparison {
   readonly verdict: Verdict;
   /** The verdict in the comment's heading. */
   readonly answer: string;
@@ -43,10 +33,10 @@ interface PairComparison {
   readonly methodNote: string;
 }
 
-/** Answers "does it still work?". Never hides a failure of the head, a weakened drill, or what the head's passes allowed. */
+/** Answers "does it still work?". Never hides a failure of the head, or what the head's passes allowed. */
 export function compareOutcomes(pairs: readonly RunPair[], options: ComparisonOptions = {}): Comparison {
   const comparison = compareOnePair(pairs);
-  const { acceptWeakened = false, extraRuns = [], members = [] } = options;
+  const { extraRuns = [], members = [] } = options;
   const heads = [...pairs, ...extraRuns].map(({ head }) => head);
   const headResults = heads.map(({ result }) => result);
   const { problem, paragraphs } = compareMembers(members, pairs, extraRuns);
@@ -59,21 +49,12 @@ export function compareOutcomes(pairs: readonly RunPair[], options: ComparisonOp
     answer = "fails in some runs";
   }
 
-  const weakenings = unique(
-    pairs.flatMap(({ base, head }) => findWeakenings(base.result.criteria, head.result.criteria)),
-  );
-  if (isPass(verdict) && weakenings.length > 0) {
-    verdict = acceptWeakened ? verdict : "inconclusive";
-    answer = WEAKENED_ANSWER;
-  }
-
   const passes = heads.filter(({ result }) => result.outcome === "passed");
   const concessions = summarizeConcessions(passes.map((run) => run.concessions ?? []));
   return {
     ...comparison,
     verdict,
     answer,
-    weakenings,
     reasons: [...paragraphs, ...comparison.reasons, ...concessions],
   };
 }
@@ -97,7 +78,7 @@ const ANSWER_BY_OUTCOMES: Readonly<Record<string, Pick<Comparison, "verdict" | "
 };
 
 /** Uses the last pair, unless the head has failed before. */
-function compareOnePair(pairs: readonly RunPair[]): PairComparison {
+function compareOnePair(pairs: readonly RunPair[]): Comparison {
   const pair = pairs.reduce((chosen, next) =>
     chosen.head.result.outcome === "failed" && next.head.result.outcome !== "failed" ? chosen : next,
   );

@@ -8,6 +8,9 @@ export {
   type ReportLink,
   type CommentSection,
 } from "./comment.ts";
-export { compareOutcomes, OUTCOME_BY_VERDICT, WEAKENED_ANSWER, type Comparison } from "./compare.ts";
+export { compareOutcomes, OUTCOME_BY_VERDICT, type Comparison } from "./compare.ts";
+export { findDifferences, type DescribedVariant, type DrillDescription } from "./differences.ts";
+export type { Difference, Fields } from "./fields.ts";
+export type { DescribedEntry } from "./plan-entries.ts";
 export { outcomeForMember } from "./compare-members.ts";
 export { bothHaveVerdict, type PartialPair, type RunPair } from "./run-pair.ts";

@@ -19,6 +19,5 @@ export {
 export * from "./figures.ts";
 export { totalOmittedMs } from "./omitted-waits.ts";
 export { hasVerdict, mayDiscard, outcomeWithoutOwnRto, summaryOutcome } from "./summary-outcome.ts";
-export { criteriaOf, findWeakenings, type Criteria } from "./criteria.ts";
 export { findDifferentOrigin, UNCHECKED_COMMIT, SHARD_ORIGIN, type ShardOrigin } from "./shard-origin.ts";
 export { describeItemDifference } from "./checks/start-data.ts";

@@ -111,7 +111,7 @@ export function judge(recorded: Ledger, ledgerSha256: string | null = null): Dri
     findings,
     notes: reasons.map(({ text }) => text),
     objectives: objectivesOf(evidence),
-    criteria: criteriaOf(header),
+    criteria: criteriaOf(header.spec),
     assumedReactionMs: header.spec.assumedReactionMs,
     ...omittedWaitsOf(evidence),
     environment: header.environment,

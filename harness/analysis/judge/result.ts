@@ -20,7 +20,7 @@ import { CRITERIA } from "./criteria.ts";
 export type { Downtime, LoadPhase, RecoveryPart, RecoveryTime, Timeline, TimeSpent } from "../measure/index.ts";
 
 /** The current schema version of result.json. */
-export const RESULT_SCHEMA_VERSION = 13;
+export const RESULT_SCHEMA_VERSION = 14;
 
 const text = z.string();
 const ms = z.number();
@@ -409,7 +409,7 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   /** Problems outside the checks that downgrade the outcome, such as harness errors or a truncated ledger. */
   notes: z.array(text),
   objectives: z.array(objective),
-  /** What the drill demands and allows. `compare` finds out from it whether a change weakens the drill. */
+  /** What the drill demands. */
   criteria: CRITERIA,
   /** Assumed operator response time, or null if not set. Not included in any measurement. */
   assumedReactionMs: ms.nullable(),

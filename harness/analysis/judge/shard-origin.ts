@@ -13,7 +13,7 @@ export const SHARD_ORIGIN = z.strictObject({
     .nullable(),
   /** The digest of each option's value, by flag. Options that differ between shards by design are left out. */
   options: z.record(z.string(), z.string()),
-  /** The digest of Drillbook's version, the drills' names, and the project's files that the drills name. */
+  /** The digest of Drillbook's version, the drills' names, and the project's files that the drills use. */
   drillsSha256: z.string(),
 });
 export type ShardOrigin = z.infer<typeof SHARD_ORIGIN>;

@@ -105,8 +105,8 @@ test("never passes a comparison after an unexcused failure of the head", () => {
       const pairs = heads.map((head) => ({ base, head }));
 
       const { verdict } = isExtraRun
-        ? compareOutcomes(pairs, { acceptWeakened: true, extraRuns: [failedPair] })
-        : compareOutcomes(pairs.toSpliced(position, 0, failedPair), { acceptWeakened: true });
+        ? compareOutcomes(pairs, { extraRuns: [failedPair] })
+        : compareOutcomes(pairs.toSpliced(position, 0, failedPair));
 
       expect(OUTCOME_BY_VERDICT[verdict]).not.toBe("passed");
     }),

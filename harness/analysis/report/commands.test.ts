@@ -55,12 +55,6 @@ test.each([
   expect(commandsOf(ledger, firstStepOf(ledger))).toEqual({ written, executed, isAdapted, isOwn: false });
 });
 
-test("asks for consent to a replaced path once, and not for each command", () => {
-  const { runbook } = runOf("cat /a.db", { values: { "/a.db": "/b.db" } }).header;
-
-  expect(runbook?.plan?.waivers).toMatchObject([{ how: "substituted" }]);
-});
-
 test("neither counts Drillbook's snapshot nor lists it as a replacement", () => {
   const ledger = runOf("rm a\nrm b", { before: [{ snapshot: "/b/a.db", on: "each member" }] });
 

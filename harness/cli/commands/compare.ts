@@ -35,12 +35,12 @@ export function addCompareCommand(program: Command, { exitWith, overrides, termi
     )
     .option(
       "--accept-weakened",
-      "accept that the change weakens or removes drills, for example with a new mayFail or a higher RTO. A failure is never accepted",
+      "accept the changes to the drills themselves, such as a new mayFail, an edited site or a removed drill. A failure is never accepted",
     )
     .addOption(
       new Option(
         "--fail-on <verdict>",
-        "exit with code 1 if the new version is worse, or 4 if the result is inconclusive, both versions fail, or a drill was weakened",
+        "exit with code 1 if the new version is worse, or 4 if the result is inconclusive, both versions fail, or a change to a drill needs consent",
       ).choices(["worse"]),
     )
     .action(async (drill: string | undefined, { failOn, ...flags }: CompareFlags) => {

@@ -114,7 +114,11 @@ const FIELD_SCHEMAS = {
   ),
 } satisfies Record<keyof DrillDefinition, z.ZodType>;
 
-const DEFINITION_SCHEMA = z.strictObject(FIELD_SCHEMAS).partial().required({ title: true, cluster: true, fault: true });
+/** The fields of a drill's definition. */
+export const DEFINITION_SCHEMA: z.ZodType = z
+  .strictObject(FIELD_SCHEMAS)
+  .partial()
+  .required({ title: true, cluster: true, fault: true });
 
 /**
  * Declares a drill without starting anything. The drill gets its name from the directory that contains its file.

@@ -15,7 +15,6 @@ export {
   type WantedRunbook,
 } from "./drill.ts";
 export {
-  buildSpec,
   controlSpec,
   ledgerHeader,
   controlSkipReason,

@@ -1,5 +1,4 @@
 /** Builds the spec of a run: its checks and thresholds. The spec is stored in the ledger, so judging needs no other file. */
-import { hash } from "node:crypto";
 import { electionTimeoutMsOf, hasFeature, servicesOf, storeSpecOf } from "../../sandbox/cluster/index.ts";
 import { DrillError, formatMs, millisecondsOf } from "../../core/index.ts";
 import { noFault, type Fault } from "../fault/index.ts";
@@ -102,17 +101,9 @@ function applicationSpecOf({
   };
 }
 
-/** The fields from which `compare` learns whether a change has weakened the drill. */
-function optionalCriteriaOf(drill: Drill): Partial<DrillSpec> {
-  const { clientPrefixes, controls, earlierBackup, fault, mayDelete, platform, verify = [] } = drill;
-  const digests = verify.map(({ name, on, run, within }) => [name, hash("sha256", [on, within, String(run)].join())]);
-
+function optionalCriteriaOf({ clientPrefixes, fault, platform }: Drill): Partial<DrillSpec> {
   return {
-    ...(mayDelete && { mayDelete }),
     ...(clientPrefixes && { clientPrefixes }),
-    ...(controls.selfHealing !== null && { maySelfHeal: true }),
-    ...(earlierBackup && { hasEarlierBackup: true }),
-    ...(verify.length > 0 && { verifyDigests: Object.fromEntries(digests) }),
     ...(fault.choosesAnyMember && { choosesAnyMember: true }),
     ...(platform.data && { generatedBytes: Math.round((platform.data.gigabytes ?? 0) * 1e9) }),
   };

@@ -39,12 +39,11 @@ test.each([
   expect(stepsOf(source)).toEqual(order.split("").map((letter) => `n1: rm ${letter.toLowerCase()}`));
 });
 
-test("records a reason for the verdict and for compare", () => {
+test("records a reason for the verdict", () => {
   const steps = [entry("rm b", { reason: "see the note" }), entry("rm a")];
 
   expect(runbookOf(sourceOf(page("rm a", "rm b"), { steps })).plan).toMatchObject({
     reordered: [{ line: 7, reason: "see the note" }],
-    waivers: [{ how: "reordered", command: "rm b (see the note)" }],
   });
 });
 

@@ -30,8 +30,6 @@ export interface PlannedCommand {
   readonly written?: WrittenText;
   /** Its positions in the list of `writtenCommandsOf`. Set when the plan becomes steps. */
   readonly commandIndexes?: readonly number[];
-  /** Set if it is `replaced` only because `values` changes a name, a path or a variable's value. */
-  readonly replacesOnlyNames?: true;
   /** Whether the command is taken from its block, so that it follows the block's changes. */
   readonly isOwnText: boolean;
   /** The words that are replaced or skipped. */

@@ -19,13 +19,6 @@ function skippedAmong(blocks: readonly Block[], { plan }: RunbookText): Readonly
   return new Set(Object.keys(plan?.skip ?? {}).flatMap((name) => blocksOfSection(name, blocks)));
 }
 
-/** The blocks of the sections that the plan skips. */
-export function skippedBlocks(source: RunbookSource): readonly Block[] {
-  const blocks = blocksOf(source.text, source.file);
-  const skipped = skippedAmong(blocks, source);
-  return blocks.filter((block) => skipped.has(block));
-}
-
 /** The blocks outside the sections that the plan skips. */
 export function unskippedBlocks(source: RunbookSource): readonly Block[] {
   const blocks = blocksOf(source.text, source.file);

@@ -13,7 +13,6 @@ import type { PlannedCommand } from "./planned-command.ts";
 import { runsInVariant, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "../runbook.ts";
 import { printOutputScriptOf, scriptOf } from "./step-script.ts";
 import { expandMachineNames, isListed, hiddenValuesIn, withSiteVariables, type RunEnv } from "./values.ts";
-import { waiversOfCommand, waiversOfSkippedSections, waiversOfSubstitutions } from "./waivers.ts";
 import { writtenCommandsOf, type WrittenCommand } from "./written-commands.ts";
 
 /** What a drill's machines set for etcdctl, and a real shell lacks. */
@@ -67,11 +66,6 @@ export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, 
       ),
       reordered: reorderedEntriesOf(plan.plannedCommands.filter((planned) => isInVariant(planned, env))),
       skippedSections: Object.keys(source.plan.skip ?? {}),
-      waivers: [
-        ...plan.plannedCommands.flatMap((planned) => waiversOfCommand(planned, source, isInVariant(planned, env))),
-        ...waiversOfSkippedSections(source),
-        ...waiversOfSubstitutions(source),
-      ],
       unreviewed: plan.unreviewed.map(({ line }) => line),
     },
   };

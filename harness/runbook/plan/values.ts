@@ -213,7 +213,7 @@ function asScript(planned: PlannedCommand): PlannedCommand {
 }
 
 /** Whether a key of the plan's `values` is written as something to fill in, such as `<host>` or `BACKUP_FILE`. */
-export function isPlaceholder(key: string, runbookText: string): boolean {
+function isPlaceholder(key: string, runbookText: string): boolean {
   return /^(?:<.*>|\{\{.*|[A-Z_]+)$/.test(key) || isShellVariable(key, runbookText);
 }
 
@@ -318,7 +318,7 @@ function substitute(planned: PlannedCommand, given: readonly Substitution[], sou
   const filled = { ...planned, command };
   const [quote] = literalKeys;
   if (filled.how !== "as written" || quote === undefined) return filled;
-  return { ...filled, how: "replaced", quote, replacesOnlyNames: true };
+  return { ...filled, how: "replaced", quote };
 }
 
 function unquoted(word: string): string {

@@ -17,7 +17,7 @@ const DRILL_FILE = "drills/restart/drill.ts";
 /** Returns how each file of the last commit affects the drill. A file that does not is left out. */
 async function causesIn(root: string): Promise<Record<string, string>> {
   const file = join(root, DRILL_FILE);
-  const inputs = await findInputs({ id: "restart", file });
+  const inputs = await findInputs({ id: "restart", file }, root);
   const state = { root, changed: changedFiles({ base: "HEAD~" }, root), untracked: untrackedPaths(root) };
 
   return Object.fromEntries(findCauses(file, inputs, state).map(({ kind, path }) => [path, kind]));
@@ -128,7 +128,7 @@ test.for([
   const file = join(root, DRILL_FILE);
   const changed = [{ path: "README.md", isDeleted: false, isSymlink: false }];
 
-  const inputs = await findInputs({ id: "restart", file });
+  const inputs = await findInputs({ id: "restart", file }, root);
 
   expect(inputs.whyIncomplete).toBe(whyIncomplete);
   expect(findCauses(file, inputs, { root, changed, untracked: [] })).toEqual([

@@ -1,16 +1,30 @@
-/** Worker thread that loads one drill, and replies with its inputs. An error ends the thread and reaches the parent. */
-import { readFileSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
-import { parentPort, workerData } from "node:worker_threads";
-import { realPathOf, unique } from "../../core/index.ts";
-import { drillWithRunbook, withSiteFiles, type Drill } from "../../drill/phases/index.ts";
-import { formOf, loadCode, readSource, type Code } from "../../runbook/index.ts";
-import type { CatalogueEntry } from "../load/catalogue.ts";
+/** A process that loads one drill.ts with its runbooks, and replies with the inputs and the description of each case. */
+import { readFileSync, realpathSync } from "node:fs";
+import { stripTypeScriptTypes } from "node:module";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { getOneMessage, sendMessage } from "execa";
+import { messageOf, realPathOf, runSecrets, unique } from "../../core/index.ts";
+import { drillName, drillWithRunbook, withSiteFiles, type Drill } from "../../drill/phases/index.ts";
+import {
+  addSecretsOfCode,
+  download,
+  formOf,
+  loadCode,
+  NotCachedError,
+  readSource,
+  type Code,
+  type RunbookSource,
+} from "../../runbook/index.ts";
+import { scenarioOf, type CatalogueEntry } from "../load/catalogue.ts";
 import { filesOfDrill } from "../load/drill-inputs.ts";
-import { loadDrill, runbookFileOf } from "../load/load-scenario.ts";
-import { PUBLIC_API_URLS } from "../load/user-module.ts";
-import type { DrillInputs } from "./inputs.ts";
-import { recordImports, recordReads, type Imports } from "./record-access.ts";
+import { loadScenario, runbookFileOf } from "../load/load-scenario.ts";
+import { describeVariant } from "./describe-variant.ts";
+import { digestOfFile, projectFilesIn } from "./digests.ts";
+import { Flattener } from "./flatten.ts";
+import type { DrillInputs, LoadedDrill, LoadReply, LoadRequest } from "./inputs.ts";
+import { callByResult, nameByImport } from "./record-calls.ts";
+import { recordImports, type Imports } from "./record-imports.ts";
+import { recordedReads, recordReads } from "./record-reads.ts";
 
 /** With these imports, a drill reads only files that are recorded. A platform from `drillbook/extend` can read others. */
 const PREDICTABLE_IMPORTS = new Set(["drillbook", "node:assert", "node:assert/strict", "node:path", "node:url"]);
@@ -21,43 +35,154 @@ const PREDICTABLE_IMPORTS = new Set(["drillbook", "node:assert", "node:assert/st
  */
 const LATE_FILE_ACCESS = /\b(?:(?:import|kubectl)(?=\s*\()|require|getBuiltinModule|loadEnvFile|copy)\b/;
 
-interface Request {
-  readonly entry: CatalogueEntry;
-  readonly runbook: string | undefined;
+/** A drill.ts that has been imported. */
+interface Scenario extends LoadRequest {
+  readonly imports: Imports;
+  /** The paths that were read during the import. */
+  readonly reads: readonly string[];
 }
 
-async function recordInputs({ entry, runbook }: Request): Promise<DrillInputs> {
-  // Drillbook's own modules would only fill the recording.
-  for (const url of PUBLIC_API_URLS.values()) await import(url);
+/** A drill with one of its runbooks. */
+interface Variant {
+  readonly drill: Drill;
+  /** Undefined unless the runbook is Markdown. */
+  readonly source: RunbookSource | undefined;
+}
 
-  const imports = recordImports(entry.file);
-  const reads = recordReads();
+async function loadCases(request: LoadRequest): Promise<readonly LoadedDrill[]> {
+  const imports = await recordImports(request.entry.file);
+  recordReads();
 
-  const declared = await loadDrill(entry);
-  const variants = runbook === undefined ? variantsOf(declared) : [{ ...declared, runbook }];
-  const drills = variants.map((drill) => withSiteFiles(drill, runbookFileOf(entry, drill), String));
+  const drills = await loadScenario(request.entry);
+  const scenario = { ...request, imports, reads: [...recordedReads] };
+
+  for (const [specifier, url] of imports.packages) {
+    const module = (await import(url).catch(() => ({}))) as object;
+    for (const [name, value] of Object.entries({ ...module, [specifier]: module })) nameByImport.set(value, name);
+  }
+
+  return Array.fromAsync(drills, async (drill) =>
+    loadCase(drill, scenario).catch((error: unknown) => ({ drillId: drillName(drill), error: messageOf(error) })),
+  );
+}
+
+async function loadCase(declared: Drill, scenario: Scenario): Promise<LoadedDrill> {
+  const { entry, imports, roots = [], runbook } = scenario;
+  const firstRead = recordedReads.length;
+
+  const drill = runbook === undefined ? declared : { ...declared, runbook };
+  const hasCorrection = runbook === undefined && drill.expected.kind === "failed";
+  const asWritten = await loadVariant(entry, drill);
+  const corrected = hasCorrection ? await loadVariant(entry, drillWithRunbook(drill, "corrected")) : undefined;
+  const variants = corrected === undefined ? [asWritten] : [asWritten, corrected];
+  const inputs = findInputs(variants, scenario, firstRead);
+
+  const digested = modulesToDigest(drill, scenario);
+  const undigested = [...imports.modules.keys()].filter((module) => !digested.includes(module));
+  const flattener = new Flattener({ digested: digested.map(codeOf), undigested: undigested.map(codeOf) }, roots);
+  const described = {
+    asWritten: await describeVariant(asWritten.drill, asWritten.source, flattener),
+    corrected: corrected && (await describeVariant(corrected.drill, corrected.source, flattener)),
+  };
+
+  // What another case has read, such as its own site, does not count for this one.
+  const readsOfAllCalls = new Set(callByResult.values().flatMap(({ reads }) => reads));
+  const paths = [
+    ...scenario.reads.filter((path) => !readsOfAllCalls.has(path)),
+    ...flattener.calls.values().flatMap(({ reads }) => reads),
+    ...variants.flatMap((variant) => namedFilesOf(entry, variant)),
+    ...imports.modules.keys(),
+  ];
+  const comparedByValue = flattener.hasOpaqueValue ? [] : [entry.file, ...undigested];
+  const runbookFiles = variants.flatMap((variant) => runbookFilesOf(entry, variant));
+  const files = await digestsOf(paths, [...comparedByValue, ...runbookFiles], roots);
+
+  return { drillId: drillName(declared), inputs, description: { ...described, files } };
+}
+
+async function loadVariant(entry: CatalogueEntry, drill: Drill): Promise<Variant> {
+  const file = runbookFileOf(entry, drill);
+  if (drill.runbook === null || formOf(file) !== null) return { drill, source: undefined };
+
+  try {
+    return { drill, source: readSource(file, String) };
+  } catch (error) {
+    if (!(error instanceof NotCachedError)) throw error;
+
+    await download(error.address);
+    return loadVariant(entry, drill);
+  }
+}
+
+/** @param firstRead where the reads for this case begin in the recording. */
+function findInputs(variants: readonly Variant[], { entry, imports, reads }: Scenario, firstRead: number): DrillInputs {
+  const drills = variants.map(({ drill }) => withSiteFiles(drill, runbookFileOf(entry, drill), String));
   const code = drills.flatMap((drill) => loadProcedures(entry, drill));
 
-  const namedFiles = drills.flatMap((drill) => filesOfDrill(entry, drill));
+  const allReads = [...reads, ...recordedReads.slice(firstRead)];
+  const namedFiles = variants.flatMap((variant) => namedFilesOf(entry, variant));
   const copiedDirs = code.map(({ root }) => root);
   // A project can keep Drillbook in its repository, as a workspace or a submodule.
   const harnessDir = resolve(import.meta.dirname, "../..");
-  const paths = [...imports.modules, ...reads, ...namedFiles, ...copiedDirs, harnessDir];
+  const paths = [...imports.modules.keys(), ...allReads, ...namedFiles, ...copiedDirs, harnessDir];
+
+  for (const procedure of code) addSecretsOfCode(procedure, runSecrets);
 
   return {
     paths: unique(paths.map((path) => realPathOf(path) ?? path)),
     trackedPaths: drills.flatMap(trackedPathsOf),
-    snapshot: declared.platform.data?.snapshot,
+    snapshot: drills[0]?.platform.data?.snapshot,
     whyIncomplete: findUnrecordedAccess(imports) ?? findUnloadedModule(drills, code),
   };
 }
 
-/** A drill that declares a failure also runs its corrected runbook. */
-function variantsOf(drill: Drill): readonly Drill[] {
-  return drill.expected.kind === "failed" ? [drill, drillWithRunbook(drill, "corrected")] : [drill];
+function namedFilesOf(entry: CatalogueEntry, { drill, source }: Variant): readonly string[] {
+  const { folder, setup } = drill.platform.site ?? {};
+  const scripts = Object.keys(source?.scripts ?? {}).map((name) => resolve(dirname(source?.planFile ?? ""), name));
+  return [...filesOfDrill(entry, drill), folder, setup, ...scripts].filter((path) => path !== undefined);
 }
 
-/** Reads the runbook and the backup. Returns those that are code, and the site's setup. */
+/** A function that is the runbook has no file of its own. */
+function runbookFilesOf(entry: CatalogueEntry, { drill, source }: Variant): readonly string[] {
+  if (source !== undefined) return [source.file, source.planFile];
+  return drill.runbook === null || drill.code?.run !== undefined ? [] : [runbookFileOf(entry, drill)];
+}
+
+/** Lists the imported modules, except the one that defines the runbook's function and those that only it imports. */
+function modulesToDigest({ code }: Drill, { entry, imports }: Scenario): readonly string[] {
+  const isRunbook = (module: string): boolean => code?.run !== undefined && codeOf(module).includes(String(code.run));
+  const modules = new Set([realpathSync(entry.file)]);
+
+  for (const module of modules) {
+    for (const imported of imports.modules.get(module) ?? []) {
+      if (!isRunbook(imported)) modules.add(imported);
+    }
+  }
+  return [...modules].slice(1);
+}
+
+/** Returns the module's text as Node runs it, so that the text of each of its functions occurs in it. */
+function codeOf(module: string): string {
+  const text = readFileSync(module, "utf8");
+  return /\.[cm]?ts$/.test(module) ? stripTypeScriptTypes(text) : text;
+}
+
+async function digestsOf(
+  paths: readonly string[],
+  exceptions: readonly string[],
+  roots: readonly string[],
+): Promise<Record<string, string>> {
+  const digests: Record<string, string> = {};
+
+  for (const root of roots) {
+    for (const file of projectFilesIn(paths, root).filter((path) => !exceptions.includes(path))) {
+      digests[`file ${relative(root, file)}`] ??= await digestOfFile(file, { ignoresYamlComments: true });
+    }
+  }
+  return digests;
+}
+
+/** Returns the site's setup, and the backup and the runbook if they are code. */
 function loadProcedures(entry: CatalogueEntry, drill: Drill): readonly Code[] {
   const { backup, runbook, siteSetup } = drill;
   const code = siteSetup === undefined ? [] : [siteSetup];
@@ -66,14 +191,9 @@ function loadProcedures(entry: CatalogueEntry, drill: Drill): readonly Code[] {
     const backupFile = backup.run ? entry.file : resolve(dirname(entry.file), backup.file);
     code.push(loadCode(backupFile, backupFile, backup));
   }
-  if (runbook === null) return code;
 
   const runbookFile = runbookFileOf(entry, drill);
-  if (formOf(runbookFile) === null) {
-    readSource(runbookFile, String);
-  } else {
-    code.push(loadCode(runbookFile, runbookFile, drill.code));
-  }
+  if (runbook !== null && formOf(runbookFile) !== null) code.push(loadCode(runbookFile, runbookFile, drill.code));
   return code;
 }
 
@@ -87,10 +207,10 @@ function trackedPathsOf({ platform, trackedFiles }: Drill): readonly string[] {
 }
 
 function findUnrecordedAccess({ modules, packages }: Imports): string | undefined {
-  const [name] = packages.difference(PREDICTABLE_IMPORTS);
+  const name = packages.keys().find((specifier) => !PREDICTABLE_IMPORTS.has(specifier));
   if (name !== undefined) return `it imports ${name}`;
 
-  for (const module of modules) {
+  for (const module of modules.keys()) {
     const word = LATE_FILE_ACCESS.exec(readFileSync(module, "utf8"))?.[0];
     if (word !== undefined) return `${basename(module)} may call ${word}()`;
   }
@@ -105,4 +225,13 @@ function findUnloadedModule(drills: readonly Drill[], code: readonly Code[]): st
   return module === undefined ? undefined : `it runs the module ${basename(module.path)}`;
 }
 
-parentPort?.postMessage(await recordInputs(workerData as Request));
+const secrets: string[] = [];
+runSecrets.onAdded = (values) => secrets.push(...values);
+
+const request = (await getOneMessage()) as LoadRequest;
+const drillId = scenarioOf(request.entry.id);
+const drills = await loadCases(request).catch((error: unknown) => [{ drillId, error: messageOf(error) }]);
+await sendMessage({ drills, secrets } satisfies LoadReply);
+
+// The drill.ts may have left a timer or a socket open.
+process.exit(0);

@@ -1,9 +1,9 @@
-/** Finds out which files a drill depends on. */
-import { once } from "node:events";
+/** Finds out which files a drill depends on, and what it declares. */
 import { extname } from "node:path";
-import { Worker } from "node:worker_threads";
-import type { CatalogueEntry } from "../load/catalogue.ts";
-import { withLoadTimeout } from "../load/read-scenarios.ts";
+import { execaNode } from "execa";
+import type { DrillDescription } from "../../analysis/compare/index.ts";
+import { runSecrets } from "../../core/index.ts";
+import { scenarioOf, type CatalogueEntry } from "../load/catalogue.ts";
 
 /** Paths are absolute, and need not exist. A directory stands for all that it contains. */
 export interface DrillInputs {
@@ -17,22 +17,60 @@ export interface DrillInputs {
   readonly whyIncomplete?: string | undefined;
 }
 
+/** One case of a drill.ts, or the whole file if that does not load. Its texts are not redacted. */
+export type LoadedDrill = { readonly drillId: string } & (
+  | { readonly inputs: DrillInputs; readonly description: DrillDescription }
+  | { readonly error: string }
+);
+
+/** Which version of a drill.ts to load. */
+export interface LoadRequest {
+  readonly entry: CatalogueEntry;
+  readonly cwd: string;
+  /** The absolute path of a runbook that replaces the drill's own. */
+  readonly runbook?: string | undefined;
+  /** The work trees whose files get digests: that of this version, and then the user's own. Default: none. */
+  readonly roots?: readonly string[];
+}
+
+export interface LoadReply {
+  readonly drills: readonly LoadedDrill[];
+  readonly secrets: readonly string[];
+}
+
 const WORKER_MODULE_URL = new URL(`./inputs-worker${extname(import.meta.url)}`, import.meta.url);
+/** Long enough to compute the digest of a large backup. */
+const LOAD_TIMEOUT_MS = 120_000;
 
-/**
- * Loads the drill in a new thread. In a shared one, a module that several drills import would count only for the first.
- * @param runbook the absolute path of a runbook that replaces the drill's own.
- */
-export async function findInputs(entry: CatalogueEntry, runbook?: string): Promise<DrillInputs> {
-  const thread = new Worker(WORKER_MODULE_URL, { name: "inputs", workerData: { entry, runbook } });
+/** Loads all cases of a drill.ts. Each version needs its own modules and working directory, so this starts a process. */
+export async function loadCases(request: LoadRequest): Promise<readonly LoadedDrill[]> {
+  const { file, id } = request.entry;
+  const { ipcOutput } = await execaNode(WORKER_MODULE_URL, {
+    cwd: request.cwd,
+    ipcInput: { ...request, entry: { file, id } },
+    nodeOptions: [],
+    stdio: "ignore",
+    timeout: LOAD_TIMEOUT_MS,
+    reject: false,
+  });
 
-  try {
-    const [inputs] = await withLoadTimeout(entry.file, once(thread, "message"));
-    return inputs as DrillInputs;
-  } catch {
-    // Running the drill reports the error.
-    return { paths: [], trackedPaths: [], whyIncomplete: "its files could not all be loaded" };
-  } finally {
-    await thread.terminate();
-  }
+  const [reply] = ipcOutput as LoadReply[];
+  runSecrets.add(reply?.secrets ?? []);
+  return reply?.drills ?? [{ drillId: scenarioOf(id), error: "Its file crashed, or took too long to load." }];
+}
+
+/** A drill.ts that does not load stands for all its cases. */
+export function findCase(drills: readonly LoadedDrill[], id: string): LoadedDrill | undefined {
+  return drills.find((drill) => drill.drillId === id || ("error" in drill && drill.drillId === scenarioOf(id)));
+}
+
+/** The inputs of a drill that does not load are unknown. Running it reports the error. */
+export function inputsOf(drill: LoadedDrill | undefined): DrillInputs {
+  if (drill !== undefined && "inputs" in drill) return drill.inputs;
+  return { paths: [], trackedPaths: [], whyIncomplete: "its files could not all be loaded" };
+}
+
+/** Loads one drill of the working tree. */
+export async function findInputs(entry: CatalogueEntry, cwd: string, runbook?: string): Promise<DrillInputs> {
+  return inputsOf(findCase(await loadCases({ entry, cwd, runbook }), entry.id));
 }

@@ -6,10 +6,11 @@ import { repositoryRootOf } from "../git/repository.ts";
 import { projectDrillsDir, scenarioAtPath, type CatalogueEntry } from "../load/catalogue.ts";
 import { readScenarios, type DrillSummary } from "../load/read-scenarios.ts";
 import { describeCauses, findCauses, type SelectionCause } from "./causes.ts";
-import { findInputs, type DrillInputs } from "./inputs.ts";
+import { findCase, inputsOf, loadCases, type DrillInputs, type LoadedDrill } from "./inputs.ts";
 
 export interface DrillDecision {
   readonly drill: DrillSummary;
+  readonly loaded: LoadedDrill | undefined;
   readonly inputs: DrillInputs;
   /** Empty if the drill need not run. */
   readonly causes: readonly SelectionCause[];
@@ -29,11 +30,18 @@ export async function selectAffectedDrills(base: string, workingDir: string): Pr
   const root = repositoryRootOf(cwd);
   const state = { root, changed: changedFiles({ base }, root), untracked: untrackedPaths(root) };
 
+  const drills = await readScenarios(listProjectScenarios(cwd));
+  const casesByFile = new Map<string, readonly LoadedDrill[]>();
   const decisions: DrillDecision[] = [];
-  for (const drill of await readScenarios(listProjectScenarios(cwd))) {
-    const inputs = await findInputs(drill);
+
+  for (const drill of drills) {
+    const cases = casesByFile.get(drill.file) ?? (await loadCases({ entry: drill, cwd, roots: [root] }));
+    casesByFile.set(drill.file, cases);
+
+    const loaded = findCase(cases, drill.id);
+    const inputs = inputsOf(loaded);
     const causes = findCauses(drill.file, inputs, state);
-    decisions.push({ drill, inputs, causes, reason: describeCauses(causes, inputs) });
+    decisions.push({ drill, loaded, inputs, causes, reason: describeCauses(causes, inputs) });
   }
 
   return decisions;

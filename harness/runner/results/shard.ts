@@ -1,10 +1,14 @@
 /** What the shards of `run` and of `rto` have in common. */
 import { hash } from "node:crypto";
-import { cpSync, existsSync, readdirSync, statSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { badInput, drillbookVersion, fileHash, isInside, unique } from "../../core/index.ts";
+import { cpSync, existsSync, readdirSync, realpathSync } from "node:fs";
+import { join, relative, resolve } from "node:path";
+import { badInput, drillbookVersion, isInside, tryOr } from "../../core/index.ts";
 import { findDifferentOrigin, type ShardOrigin } from "../../analysis/judge/index.ts";
+import { digestOfFile, projectFilesIn } from "../affected/digests.ts";
+import { findCase, inputsOf, loadCases } from "../affected/inputs.ts";
 import { gitStateOf } from "../git/changes.ts";
+import { repositoryRootOf } from "../git/repository.ts";
+import { SCENARIOS_DIR } from "../load/catalogue.ts";
 import type { DrillSummary } from "../load/read-scenarios.ts";
 import type { RunOptions } from "../request.ts";
 import { isRunId, makeRunFolder, namesIn, suiteTimestamp } from "./run-folder.ts";
@@ -30,7 +34,7 @@ export async function originOf(
   return {
     git: await gitStateOf(cwd),
     options: digestByFlag,
-    drillsSha256: await digestOfDrills(drills, options, cwd),
+    drillsSha256: await digestOfDrills(drills, options, realpathSync(cwd)),
   };
 }
 
@@ -40,13 +44,23 @@ function digestOf(value: unknown): string {
 
 /** Also covers the files that git does not track. */
 async function digestOfDrills(drills: readonly DrillSummary[], options: RunOptions, cwd: string): Promise<string> {
-  const drillFiles = drills.flatMap(({ file, files = [], runbook }) => [file, runbook, ...files]);
-  const optionFiles = [options.runbook, options.data, options.load].map((path) => path && resolve(cwd, path));
-  const fileDigests: string[] = [];
-  for (const path of unique([...drillFiles, ...optionFiles])) {
-    const isProjectFile = path && isInside(cwd, path) && statSync(path, { throwIfNoEntry: false })?.isFile();
-    if (isProjectFile) fileDigests.push(await fileHash(path));
+  const [runbook, data, load] = [options.runbook, options.data, options.load].map((path) => path && resolve(cwd, path));
+  const paths = [runbook, data, load].filter((path) => path !== undefined);
+
+  // Drillbook's version stands for the files of its built-in drills.
+  const ownDrills = drills.filter(({ file }) => runbook !== undefined || !isInside(SCENARIOS_DIR, file));
+  for (const [file, cases] of Map.groupBy(ownDrills, (drill) => drill.file)) {
+    const loaded = await loadCases({ entry: { file, id: cases[0]?.id ?? "" }, cwd, runbook });
+    paths.push(file, ...cases.flatMap(({ id }) => inputsOf(findCase(loaded, id)).paths));
   }
+
+  // A script may be copied with the whole project, which also receives the results and logs of the shards.
+  const inputs = paths.filter((path) => !isInside(path, cwd));
+  const root = tryOr(() => repositoryRootOf(cwd), cwd);
+  const fileDigests = await Array.fromAsync(projectFilesIn(inputs, root), async (path) => [
+    relative(cwd, path),
+    await digestOfFile(path),
+  ]);
 
   const drillIds = drills.map(({ id }) => id);
   return digestOf([drillbookVersion(), drillIds, fileDigests]);

@@ -29,7 +29,7 @@ import type { RunSpec } from "../supervisor/run-once.ts";
 import { Series } from "./series.ts";
 
 export interface CompareOptions extends RunOptions, Refs {
-  /** Lets the comparison pass although the change has weakened or removed a drill. */
+  /** Lets the comparison pass although the change has changed or removed a drill. */
   readonly acceptWeakened?: boolean;
 }
 
@@ -50,7 +50,7 @@ export interface RunbookComparison extends Comparison {
 }
 
 type Side = keyof RunPair;
-type Version = Pick<RunSpec, "cwd" | "drill" | "runbook">;
+type Version = Pick<RunSpec, "drill" | "runbook"> & { readonly cwd: string };
 
 type RunChoice = Pick<RunSpec, "member" | "seed">;
 
@@ -63,7 +63,7 @@ const MAX_ATTEMPTS = 2;
  */
 export async function compareRunbooks(request: CompareRequest, caller: Caller): Promise<RunbookComparison> {
   const { drill, options } = request;
-  const { acceptWeakened, seed = randomInt(2 ** 31) } = options;
+  const { seed = randomInt(2 ** 31) } = options;
   const { cwd } = caller;
   if (drill.loadError !== undefined) throw badInput(drill.loadError);
   if (drill.runbook === undefined) throw badInput(`${drill.id} has no runbook to compare.`);
@@ -99,7 +99,7 @@ export async function compareRunbooks(request: CompareRequest, caller: Caller): 
     if (!series.isInterrupted || runs.pairs.length === 0) throw error;
   }
 
-  const comparison = compareOutcomes(runs.pairs, { acceptWeakened, members, extraRuns: runs.extraRuns });
+  const comparison = compareOutcomes(runs.pairs, { members, extraRuns: runs.extraRuns });
   const runbook = relative(cwd, resolve(cwd, options.runbook ?? drill.runbook));
   const headResults = [...runs.pairs, ...runs.extraRuns].map(({ head }) => head.result);
   return { ...comparison, runbook, headResults, isInterrupted: series.isInterrupted, runs: listRuns(runs, out) };
@@ -194,7 +194,12 @@ function describeSide({ ledger, result }: JudgedRun): RunPair[Side] {
  * Says how to run the drill as it is in the working tree, or in `ref`, which is checked out into `checkoutDir`. The
  * drill's file loads the site, so each version needs its own.
  */
-function prepareVersion(ref: string | undefined, request: CompareRequest, checkoutDir: string, cwd: string): Version {
+export function prepareVersion(
+  ref: string | undefined,
+  request: CompareRequest,
+  checkoutDir: string,
+  cwd: string,
+): Version {
   const { drill, inputs, options } = request;
   const root = repositoryRootOf(cwd);
   if (ref !== undefined) checkOut(ref, root, checkoutDir, inputs);

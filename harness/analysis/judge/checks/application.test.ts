@@ -1,6 +1,5 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { criteriaOf, findWeakenings } from "../criteria.ts";
 import {
   AT,
   entriesOf,
@@ -433,14 +432,6 @@ test("does not suggest a workload that the drill has already named", () => {
 
   expect(verdictOf(stopped)).toContain("during the step that failed");
   expect(verdictOf(stopped)).not.toContain("application.workload");
-});
-
-test("counts a newly named workload as a weakening", () => {
-  const named = withSpec(sound, { applicationWorkload: "orders/deployment/api" });
-
-  expect(findWeakenings(criteriaOf(sound.header), criteriaOf(named.header))).toEqual([
-    expect.stringContaining("orders/deployment/api"),
-  ]);
 });
 
 test("says that a reset of the Raft term was not tested, only if the term was still low", () => {
