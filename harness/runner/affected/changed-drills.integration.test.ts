@@ -48,6 +48,25 @@ test("reports a module and a constant that a check uses, but no title or functio
   expect(subjects).toEqual(["verify[0].run.limit", "file drills/restart/other.ts"]);
 });
 
+test("reports the files that only a check's code or command names, but no runbook or file that only it names", async () => {
+  const lateImport = "async () => void (await import('../../lib/limits.ts'))";
+  const fields = `runbook: "restart.md", verify: [{ name: "a", run: ${lateImport} }, { name: "b", on: "workstation", run: "/root/runbook/checks/rows.sh" }]`;
+  const files = {
+    "drillbook.config.json": "{}",
+    [DRILL_FILE]: drillSource(fields),
+    "drills/restart/restart.md": "```sh\nbash lib/start.sh\n```\n",
+    "drills/restart/restart.plan.yaml": "runbook: restart.md\nsteps: [{ block: start.sh, on: n1 }]\n",
+    "checks/rows.sh": '. "$(dirname "$0")/shared.sh"\n',
+    "checks/shared.sh": "true\n",
+    "lib/limits.ts": "export const limit = 1;\n",
+    "lib/start.sh": "true\n",
+  };
+
+  const subjects = await changedSubjects(files, "echo | tee -a checks/shared.sh lib/* drills/restart/restart.md");
+
+  expect(subjects).toEqual(["file checks/shared.sh", "file lib/limits.ts"]);
+});
+
 test("gives a shard another origin after an untracked file is added to the site", async () => {
   const root = createRepository(PROJECT_WITH_SITE);
   const origin = async () => originOf([{ id: "restart", file: join(root, DRILL_FILE) }], {} as RunOptions, root);

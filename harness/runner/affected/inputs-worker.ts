@@ -3,10 +3,11 @@ import { readFileSync, realpathSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { getOneMessage, sendMessage } from "execa";
-import { messageOf, realPathOf, runSecrets, unique } from "../../core/index.ts";
+import { isInside, messageOf, realPathOf, runSecrets, unique } from "../../core/index.ts";
 import { drillName, drillWithRunbook, withSiteFiles, type Drill } from "../../drill/phases/index.ts";
 import {
   addSecretsOfCode,
+  DEFAULT_REPOSITORY_PATH,
   download,
   formOf,
   loadCode,
@@ -22,6 +23,7 @@ import { describeVariant } from "./describe-variant.ts";
 import { digestOfFile, projectFilesIn } from "./digests.ts";
 import { Flattener } from "./flatten.ts";
 import type { DrillInputs, LoadedDrill, LoadReply, LoadRequest } from "./inputs.ts";
+import { findMentionedFiles } from "./mentioned-files.ts";
 import { callByResult, nameByImport } from "./record-calls.ts";
 import { recordImports, type Imports } from "./record-imports.ts";
 import { recordedReads, recordReads } from "./record-reads.ts";
@@ -40,6 +42,8 @@ interface Scenario extends LoadRequest {
   readonly imports: Imports;
   /** The paths that were read during the import. */
   readonly reads: readonly string[];
+  /** All of its cases. */
+  readonly drills: readonly Drill[];
 }
 
 /** A drill with one of its runbooks. */
@@ -54,7 +58,7 @@ async function loadCases(request: LoadRequest): Promise<readonly LoadedDrill[]> 
   recordReads();
 
   const drills = await loadScenario(request.entry);
-  const scenario = { ...request, imports, reads: [...recordedReads] };
+  const scenario = { ...request, imports, drills, reads: [...recordedReads] };
 
   for (const [specifier, url] of imports.packages) {
     const module = (await import(url).catch(() => ({}))) as object;
@@ -85,6 +89,8 @@ async function loadCase(declared: Drill, scenario: Scenario): Promise<LoadedDril
     corrected: corrected && (await describeVariant(corrected.drill, corrected.source, flattener)),
   };
 
+  const mentionedFiles = variants.flatMap((variant) => mentionedFilesOf(variant, digested, scenario));
+
   // What another case has read, such as its own site, does not count for this one.
   const readsOfAllCalls = new Set(callByResult.values().flatMap(({ reads }) => reads));
   const paths = [
@@ -92,12 +98,17 @@ async function loadCase(declared: Drill, scenario: Scenario): Promise<LoadedDril
     ...flattener.calls.values().flatMap(({ reads }) => reads),
     ...variants.flatMap((variant) => namedFilesOf(entry, variant)),
     ...imports.modules.keys(),
+    ...mentionedFiles,
   ];
   const comparedByValue = flattener.hasOpaqueValue ? [] : [entry.file, ...undigested];
   const runbookFiles = variants.flatMap((variant) => runbookFilesOf(entry, variant));
   const files = await digestsOf(paths, [...comparedByValue, ...runbookFiles], roots);
 
-  return { drillId: drillName(declared), inputs, description: { ...described, files } };
+  return {
+    drillId: drillName(declared),
+    inputs: { ...inputs, paths: unique([...inputs.paths, ...mentionedFiles]) },
+    description: { ...described, files },
+  };
 }
 
 async function loadVariant(entry: CatalogueEntry, drill: Drill): Promise<Variant> {
@@ -140,6 +151,37 @@ function namedFilesOf(entry: CatalogueEntry, { drill, source }: Variant): readon
   const { folder, setup } = drill.platform.site ?? {};
   const scripts = Object.keys(source?.scripts ?? {}).map((name) => resolve(dirname(source?.planFile ?? ""), name));
   return [...filesOfDrill(entry, drill), folder, setup, ...scripts].filter((path) => path !== undefined);
+}
+
+/** The files that the drill's modules, its site's setup, and the plan's own commands and scripts name. */
+function mentionedFilesOf(
+  { drill, source }: Variant,
+  modules: readonly string[],
+  scenario: Scenario,
+): readonly string[] {
+  const { drills, entry, imports, roots = [] } = scenario;
+  const root = roots.find((candidate) => isInside(candidate, entry.file));
+  if (root === undefined) return [];
+
+  const { repositoryPath: rootOnMachines = DEFAULT_REPOSITORY_PATH, setup } = drill.platform.site ?? {};
+  const files = [entry.file, ...modules, ...(setup === undefined ? [] : [setup])];
+  const texts = files.map((file) => ({ text: readFileSync(file, "utf8"), directory: dirname(file) }));
+
+  if (source !== undefined) {
+    const { before = [], steps = [] } = source.plan;
+    const commands = [...before, ...steps].flatMap(({ run }) => run ?? []);
+    const text = [...commands, ...Object.values(source.scripts)].join("\n");
+    texts.push({ text, directory: dirname(source.planFile) });
+  }
+
+  // drill.ts also names the runbooks of its other cases.
+  const corrections = drills.flatMap((other) =>
+    other.expected.kind === "failed" ? drillWithRunbook(other, "corrected") : [],
+  );
+  const runbooks = [...drills, ...corrections].flatMap((other) =>
+    other.runbook === null ? [] : runbookFileOf(entry, other),
+  );
+  return findMentionedFiles(texts, { root, rootOnMachines, ignoredFiles: [...runbooks, ...imports.modules.keys()] });
 }
 
 /** A function that is the runbook has no file of its own. */
