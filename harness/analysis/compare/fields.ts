@@ -23,12 +23,16 @@ export const HARMLESS_IN_DRILL: readonly Rule[] = [
   [/^plan\.runbook\.(?:url|sha256)$/, () => true],
   [/^objectives\.(?:rto|rpo)$/, isNoLonger],
   [/^(?:mayChange|mayDelete|clientPrefixes|plan\.promises\.settings)$/, hasNoNewItem],
-  [/^(?:allowOutside|application\.workload|controls\.selfHealing|membership\.(?:quota|revisionMayGoBack))$/, isOff],
-  [/^plan\.(?:skip\.|promises\.(?:names|quota|revisions)$)|^expected\.mayAlsoFail\b/, isOff],
+  [/^(?:allowOutside|controls\.selfHealing|membership\.(?:quota|revisionMayGoBack))$/, isOff],
+  [/^plan\.promises\.(?:names|quota|revisions)$|^expected\.mayAlsoFail\b/, isOff],
+  [/^plan\.skip\.|^application\.workload$/, isRemoved],
 ];
 
 /** The harmless changes to an entry of a plan. */
-export const HARMLESS_IN_ENTRY: readonly Rule[] = [[/^(?:mayFail|reason|retry|skip)$/, isOff]];
+export const HARMLESS_IN_ENTRY: readonly Rule[] = [
+  [/^mayFail$/, isOff],
+  [/^(?:reason|retry|skip)$/, isRemoved],
+];
 
 /** An RPO of null allows any loss. */
 function isNoLonger(before: Value, after: Value): boolean {
@@ -38,6 +42,11 @@ function isNoLonger(before: Value, after: Value): boolean {
 
 function hasNoNewItem(before: Value = [], after: Value = []): boolean {
   return [after].flat().every((item) => [before].flat().includes(item));
+}
+
+/** For a field that holds the user's own text. A section that is skipped for the reason "kept" is still skipped. */
+function isRemoved(_before: Value, after: Value): boolean {
+  return after === undefined;
 }
 
 function isOff(_before: Value, after: Value): boolean {
