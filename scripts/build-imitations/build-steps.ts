@@ -50,27 +50,29 @@ export async function buildToolsImage(build: BuildContext): Promise<void> {
 }
 
 interface ProgramImage {
-  /** Paths on the host. The first is the entrypoint. */
+  /** Paths on the host. The first is the default command. */
   readonly programs: readonly string[];
   /** Default: false. The control plane's official images have none, etcd's since kubernetes#134251. */
   readonly hasShell?: boolean;
+  /** Whether a pod's `args` go to the first program. Default: false, so they replace it. */
+  readonly hasEntrypoint?: boolean;
   /** Where the programs go. Default: /usr/local/bin. */
   readonly folder?: string;
 }
 
 /** Call `buildToolsImage` first. */
 export async function buildProgramImage(build: BuildContext, tag: string, image: ProgramImage): Promise<void> {
-  const { folder = "/usr/local/bin", hasShell = false, programs } = image;
+  const { folder = "/usr/local/bin", hasEntrypoint = false, hasShell = false, programs } = image;
   const context = mkdtempSync(join(build.tmpDir, "image-"));
   for (const path of programs) cpSync(path, join(context, "bin", basename(path)));
 
-  const [entrypoint = ""] = programs;
+  const [command = ""] = programs;
   const instructions = [
     `FROM ${TOOLS_IMAGE}`,
     // The libraries stay, since conda-forge's programs need the dynamic loader.
     hasShell ? "" : "RUN rm -r /usr/bin /usr/sbin",
     `COPY bin ${folder}/`,
-    `ENTRYPOINT ["${folder}/${basename(entrypoint)}"]`,
+    `${hasEntrypoint ? "ENTRYPOINT" : "CMD"} ["${folder}/${basename(command)}"]`,
   ];
   writeFileSync(join(context, "Dockerfile"), `${instructions.join("\n")}\n`);
 

@@ -17,6 +17,9 @@ const APT_CACHE_GLOBS = ["./var/lib/apt/lists/*_*", "./var/cache/apt/*.bin", "./
 /** Accept expired release files, which archived mirrors serve. The signature is still checked. */
 const APT_SETTINGS = 'Acquire::Check-Valid-Until "false";\nAcquire::Languages "none";\n';
 
+/** As in the official image, installing a package does not start its service (invoke-rc.d(8)). */
+const SERVICE_POLICY = "#!/bin/sh\nexit 101\n";
+
 export async function buildDebian(build: BuildContext, tag: string): Promise<void> {
   const { engine, signal, tmpDir: workDir } = build;
   const { machine } = engine;
@@ -46,6 +49,7 @@ export async function buildDebian(build: BuildContext, tag: string): Promise<voi
   // Run debootstrap in its own namespaces, so that its mounts and processes go away even after a crash.
   await runOrThrow("unshare", "--mount", "--pid", "--fork", "--kill-child", debootstrapPath, ...debootstrapArgs);
   writeFileSync(join(rootfsDir, "etc/apt/apt.conf.d/50drillbook"), APT_SETTINGS);
+  writeFileSync(join(rootfsDir, "usr/sbin/policy-rc.d"), SERVICE_POLICY, { mode: 0o755 });
 
   const archive = join(workDir, "base.tar");
   const excludeFlags = [...EXCLUDED_DOC_GLOBS, ...APT_CACHE_GLOBS].map((pattern) => `--exclude=${pattern}`);

@@ -106,6 +106,8 @@ async function buildComponentImage(build: BuildContext, image: string, { pathOf 
     case "kindnetd":
     case "local-path-helper":
       return buildOnDebian(build, tag, "node-tools");
+    case "coredns":
+      return buildProgramImage(build, tag, { programs: [pathOf(component)], hasEntrypoint: true });
     case "etcd":
       return buildProgramImage(build, tag, { programs: ETCD_PROGRAMS.map(pathOf) });
     default:

@@ -85,5 +85,5 @@ async function buildOkdEtcd(build: BuildContext, tag: string): Promise<void> {
   const programs = etcd.map(({ path }) => path);
 
   await buildToolsImage(build);
-  await buildProgramImage(build, tag, { programs, hasShell: true, folder: "/usr/bin" });
+  await buildProgramImage(build, tag, { programs, hasEntrypoint: true, hasShell: true, folder: "/usr/bin" });
 }

@@ -1,5 +1,6 @@
 # Stands in for kind's node image. Its Debian, packages and paths are those of images/base in kind 0.33.
 # Install nothing else here: what Drillbook needs belongs in harness/sandbox/programs/images/kind-node, which users get too.
+# As in kind, files/etc/default/kubelet does not end with a newline, so `>>` would continue its last line.
 ARG BASE=debian:trixie-slim
 
 # kind builds these programs from source, so its image has no package of theirs.

@@ -4,7 +4,11 @@
 set -euo pipefail
 shopt -s nullglob
 
-[ "$1" = postgres ] || exec "$@"
+case $1 in
+postgres) ;;
+-*) set -- postgres "$@" ;;
+*) exec "$@" ;;
+esac
 
 mkdir -p "$PGDATA"
 
@@ -19,6 +23,11 @@ chmod 00700 "$PGDATA" || true
 create_database() {
   local user=${POSTGRES_USER:-postgres}
   local database=${POSTGRES_DB:-$user}
+
+  if [[ -z ${POSTGRES_PASSWORD:-} && ${POSTGRES_HOST_AUTH_METHOD:-} != trust ]]; then
+    echo "A new database needs POSTGRES_PASSWORD, or POSTGRES_HOST_AUTH_METHOD=trust." >&2
+    exit 1
+  fi
 
   initdb --username="$user" --auth=trust --pwfile=<(echo "${POSTGRES_PASSWORD:-}")
   echo "host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >>"$PGDATA/pg_hba.conf"

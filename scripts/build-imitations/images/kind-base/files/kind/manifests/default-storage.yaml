@@ -4,11 +4,11 @@ metadata: { name: local-path-storage }
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: { name: local-path, namespace: local-path-storage }
+metadata: { name: local-path-provisioner-service-account, namespace: local-path-storage }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
-metadata: { name: local-path }
+metadata: { name: local-path-provisioner-role }
 rules:
   - {
       apiGroups: [""],
@@ -24,9 +24,9 @@ rules:
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
-metadata: { name: local-path }
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: local-path }
-subjects: [{ kind: ServiceAccount, name: local-path, namespace: local-path-storage }]
+metadata: { name: local-path-provisioner-bind }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: local-path-provisioner-role }
+subjects: [{ kind: ServiceAccount, name: local-path-provisioner-service-account, namespace: local-path-storage }]
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -39,7 +39,7 @@ spec:
     spec:
       nodeSelector: { kubernetes.io/os: linux }
       tolerations: [{ key: node-role.kubernetes.io/control-plane, effect: NoSchedule }]
-      serviceAccountName: local-path
+      serviceAccountName: local-path-provisioner-service-account
       containers:
         - name: local-path-provisioner
           image: STORAGE_IMAGE
@@ -53,7 +53,7 @@ spec:
               --config,
               /etc/config/config.json,
               --service-account-name,
-              local-path,
+              local-path-provisioner-service-account,
             ]
           env: [{ name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }]
           volumeMounts: [{ name: c, mountPath: /etc/config/ }]
@@ -82,5 +82,6 @@ data:
     kind: Pod
     metadata: {name: helper-pod}
     spec:
+      priorityClassName: system-node-critical
       tolerations: [{operator: Exists}]
       containers: [{name: helper-pod, image: HELPER_IMAGE, imagePullPolicy: IfNotPresent}]
