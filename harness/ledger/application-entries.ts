@@ -28,7 +28,7 @@ export const APPLICATION_ENTRIES = taggedSchemas("kind", { atMs })({
     sentAtMs: atMs,
     /** Counts the writes from 0. */
     number: id,
-    /** `paused`: `write` was due but not called, because the application's `workload` had no replicas. */
+    /** `paused`: `write` was due but not called, because the application's `workload` had no replicas, or no ready pod. */
     outcome: z.enum(["acknowledged", "unknown", "paused"]),
     error: text.nullable(),
   },
@@ -66,8 +66,13 @@ export const APPLICATION_ENTRIES = taggedSchemas("kind", { atMs })({
   },
   /** After the reboot, the drill has replaced those that have a controller. `problem` says why it could not finish. */
   rollout: { problem: text.nullable() },
-  /** With an application, after the recovery: the first pods that are not ready, each with its last log lines or its status. */
-  "unready-pods": { pods: z.array(z.strictObject({ name: text, state: text, message: text })) },
+  /**
+   * On kubeadm: the first pods that are not ready, each with its last log lines or its status. Recorded during a long
+   * wait, after an application's recovery, and at the end. Each entry replaces the one before.
+   */
+  "unready-pods": {
+    pods: z.array(z.strictObject({ name: text, node: safe.exactOptional(), state: text, message: text })),
+  },
   /** On kubeadm: the images that a node failed to pull, apart from those of the pods that the drill began with. */
   "missing-images": {
     images: z.array(text),

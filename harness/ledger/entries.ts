@@ -51,6 +51,10 @@ export const HARNESS_STALLED = "harness-stood-still";
 export const COMPARE_FAILED = "compare-failed";
 /** The `reason` of a delete whose key did not exist. This still counts as a served request. */
 export const KEY_NOT_FOUND = "not-there";
+/** The `reason` of a request to an API server whose certificate does not come from the client's CA. */
+export const UNKNOWN_AUTHORITY = "unknown-authority";
+/** The `reason` of a request whose credentials the API server has refused. */
+export const UNAUTHENTICATED = "unauthenticated";
 /** The `reason` when a member's keys are not read back because the member lacks the workload's final write. */
 export const MARKER_MISSING = "marker-missing";
 /** The `reason` when a member's keys are not read back because its storage engine reports corruption. */

@@ -13,6 +13,7 @@ const SENT_KINDS = [
   "failure-proven",
   "application-wait",
   "application-count",
+  "unready-pods",
   "restart",
   "old-data",
   "upgrade",

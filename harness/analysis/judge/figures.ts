@@ -112,6 +112,8 @@ export interface ServiceDowntime {
   readonly totalMs: number | undefined;
   /** Set if it was down when the checks ended: since the recovery, or only since Drillbook's own reboot. */
   readonly stillDownSince: "recovery" | "reboot" | undefined;
+  /** Set if the API is up again, and down only for clients of the old CA. */
+  readonly hasNewCa?: true | undefined;
 }
 
 /** An objective can be unmet although the figure is within its limit, for example if restored data is lost again. */
@@ -292,9 +294,10 @@ function downtimesOf({ findings, measurements: { application, downtime } }: Dril
   }
 
   if (downtime !== undefined) {
+    const { controlPlane, hasNewCa } = downtime;
     downtimes.push(
       { kind: "sample-app", name: "Drillbook's sample app", ...summarizeDowntime(downtime.application) },
-      { kind: "kubernetes-api", name: "Kubernetes API", ...summarizeDowntime(downtime.controlPlane) },
+      { kind: "kubernetes-api", name: "Kubernetes API", ...summarizeDowntime(controlPlane), hasNewCa },
     );
   }
   return downtimes;

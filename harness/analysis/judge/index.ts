@@ -8,7 +8,7 @@ export * from "./result.ts";
 export * from "./run-record.ts";
 export * from "./suite.ts";
 export { changesByStep } from "./change-log/index.ts";
-export { attemptNumberOf, isReplaced, mayRestart, mayRetry } from "./retries.ts";
+export { attemptNumberOf, isReplaced, mayRestart, mayRetry, needsOtherHost } from "./retries.ts";
 export {
   hasProofOfRecovery,
   isAboutApplication,
@@ -21,3 +21,4 @@ export { totalOmittedMs } from "./omitted-waits.ts";
 export { hasVerdict, mayDiscard, outcomeWithoutOwnRto, summaryOutcome } from "./summary-outcome.ts";
 export { findDifferentOrigin, UNCHECKED_COMMIT, SHARD_ORIGIN, type ShardOrigin } from "./shard-origin.ts";
 export { describeItemDifference } from "./checks/start-data.ts";
+export { describeUnreadyPods } from "./unready-pods.ts";

@@ -37,8 +37,11 @@ export function findOverload(
   limitMs: number = MAX_CPU_WAIT_MS,
 ): Noise | undefined {
   const samples = all("processor-wait").filter(({ atMs, sinceMs }) => atMs >= fromMs && sinceMs <= untilMs);
-  if (samples.length === 0 || all("processor-wait").every(({ timeslices }) => timeslices === 0)) {
-    return { isMeasured: false, text: "the members' CPU wait was not measured" };
+  if (samples.length === 0) return { isMeasured: false, text: "the members' CPU wait was not measured" };
+
+  if (lacksSchedulerStatistics({ all })) {
+    const problem = "Drillbook found no scheduler statistics for the members, so it cannot rule out an overloaded host";
+    return { isMeasured: false, text: `${problem}. Run the drill on a host whose kernel has CONFIG_SCHEDSTATS` };
   }
 
   const worstWaitMs = Math.max(...samples.map(averageWaitMs));
@@ -47,6 +50,12 @@ export function findOverload(
   const measurement = `in the worst second, the members' average wait for a CPU was ${formatMs(worstWaitMs, "up")}`;
   const remedy = "Run the drill with fewer parallel jobs, or on a bigger machine";
   return { isMeasured: true, text: `the host was overloaded (${measurement}; the limit is ${limitMs} ms). ${remedy}` };
+}
+
+/** Whether the CPU wait was sampled, but the kernel never reported any. */
+export function lacksSchedulerStatistics({ all }: Pick<Evidence, "all">): boolean {
+  const samples = all("processor-wait");
+  return samples.length > 0 && samples.every(({ timeslices }) => timeslices === 0);
 }
 
 function averageWaitMs({ timeslices, waitedMs }: ProcessorWaitEntry): number {
@@ -136,22 +145,24 @@ export function describeTimingNoise(evidence: Evidence): string | undefined {
   const betweenBounds = { nodes, fromMs: span.untilMs - (high - low), untilMs: span.untilMs };
   const { longestMs } = longestProbeGap(ledger.entries, spec, betweenBounds);
   const gapText = longestMs > MAX_HOLD_GAP_MS ? `the probes paused for ${formatMs(longestMs)}` : undefined;
-  return describeNoise(evidence, span) ?? gapText;
+  return describeNoise(evidence, span) ?? gapText ?? findOverload(evidence, span)?.text;
 }
 
 /**
  * How much of the recovery time's lower bound the host and Drillbook can explain. A sample with an overload or a stall
- * counts whole, about a second, because it does not say how much of that time was lost.
+ * counts whole, about a second, because it does not say how much of that time was lost. Without statistics, all of it counts.
  */
 export function possibleDelayMs(evidence: Evidence): number {
   const { all, recovery, timeline } = evidence;
+  const lowMs = recovery.recoveryTimeMs.low ?? 0;
+  if (lacksSchedulerStatistics(evidence)) return Math.ceil(lowMs);
+
   const limitMs = cpuWaitLimitMs(evidence);
   const overloads = all("processor-wait").filter((sample) => averageWaitMs(sample) > limitMs);
   const stalls = all("loop-lag").filter(({ loop, maxLagMs }) => loop === "drill" && maxLagMs > MAX_LAG_MS);
   const noisySpans = [...overloads, ...stalls].map(({ atMs, sinceMs }) => ({ fromMs: sinceMs, untilMs: atMs }));
 
   const fromMs = timeline.tookEffectAtMs ?? timeline.injectedAtMs ?? 0;
-  const lowMs = recovery.recoveryTimeMs.low ?? 0;
   const undelayed = subtract({ fromMs, untilMs: fromMs + lowMs }, [...noisySpans, ...spansBetweenSteps(evidence)]);
   const undelayedMs = undelayed.reduce((sum, span) => sum + span.untilMs - span.fromMs, 0);
   return Math.max(0, Math.round(lowMs - undelayedMs));

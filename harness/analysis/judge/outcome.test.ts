@@ -87,12 +87,6 @@ test.each(["membership-as-promised", "no-learner"] as const)(
   },
 );
 
-test("distrusts the recovery time when no CPU wait was measured", () => {
-  const unseen = mapEntries(healthyLedger(), "processor-wait", (entry) => ({ ...entry, waitedMs: 0, timeslices: 0 }));
-  expect(findingOf(unseen, "timing-reliable").outcome).toBe("inconclusive");
-  expect(findingOf(unseen, "timing-reliable").reason).toBeUndefined();
-});
-
 test.each([
   [3, "failed"],
   [8, "inconclusive"],

@@ -21,7 +21,7 @@ import {
   ledgerProblems,
   type Interference,
 } from "./interference.ts";
-import { describeNoise, excusableSpanOfStep, findPoorWarmUp } from "./noise.ts";
+import { describeNoise, excusableSpanOfStep, findPoorWarmUp, lacksSchedulerStatistics } from "./noise.ts";
 import { hasManualIntervention, MANUAL_INTERVENTION } from "./manual-intervention.ts";
 import { unsupportedFeaturesOf } from "./unsupported-features.ts";
 
@@ -73,6 +73,7 @@ export function applyExcuses(evidence: Evidence, checkId: CheckId, checked: Chec
     ...result,
     ...(hasFailed && { isExcused: true }),
     ...(excuse.kind === "overload" && { reason: "host-overloaded" }),
+    ...(excuse.kind === "unmeasured-load" && lacksSchedulerStatistics(evidence) && { reason: "no-statistics" }),
     outcome: "inconclusive",
     summary: `${result.summary} ${excuse.text}`,
     excuse: excuse.text,

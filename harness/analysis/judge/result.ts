@@ -192,6 +192,7 @@ const finding = z.strictObject({
    * What a program can decide on, since `summary` may be reworded. Most findings have none.
    * - `host-overloaded`: the check is inconclusive because the host was too slow: the members waited for a CPU,
    *   Drillbook stalled, or the warm-up was poor.
+   * - `no-statistics`: an overload could explain the check's result, and the kernel has no scheduler statistics to tell.
    * - `cut-short`: the check had not held when a proven failure ended the wait. It might have later.
    * - `lost-writes`: writes of the clients that had to survive are lost.
    * - `lost-at-restart`: the lost writes had survived the recovery.
@@ -203,6 +204,7 @@ const finding = z.strictObject({
   reason: z.exactOptional(
     z.enum([
       "host-overloaded",
+      "no-statistics",
       "cut-short",
       "lost-writes",
       "lost-at-restart",

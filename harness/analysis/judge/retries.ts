@@ -18,9 +18,15 @@ export function mayRetry(record: RunRecord, result: DrillResult, ledger: Ledger)
   if (ledger.header.isRecording || entriesOf(ledger, "missing-dependency").length > 0) return false;
 
   if (record.outcome === "broken") return !wasStoppedBySandbox(evidenceOf(ledger));
+  if (needsOtherHost(result)) return false;
 
   // If every check has its evidence, the user has to act, for example by reviewing the runbook's text.
   return result.findings.some(({ outcome }) => outcome === "inconclusive");
+}
+
+/** Whether the run has no verdict for lack of scheduler statistics. Then a retry can hide a failure, but never prove it. */
+export function needsOtherHost({ findings, outcome }: DrillResult): boolean {
+  return outcome === "inconclusive" && findings.some(({ reason }) => reason === "no-statistics");
 }
 
 /** Whether `--resume` repeats a run that was cut off. A failure that the run had already recorded is a verdict. */

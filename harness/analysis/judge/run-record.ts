@@ -56,7 +56,7 @@ export const RUN_RECORD = z.object({
   recovery: z.enum(["recovered", "not recovered", "not confirmed", "not measured"]).optional(),
   /** For trends. Null if the measurement is unreliable. `high` is null unless the cluster has recovered. */
   recoveryTimeMs: z.object({ low: ms.nullable(), high: ms.nullable(), censored: z.boolean() }).nullable(),
-  /** Set if a busy host or a stall has made the recovery look longer. `recoveryTimeMs` is then null. */
+  /** Set if a busy host or a stall may have made the recovery look longer. `recoveryTimeMs` is then null. */
   isTimeDisturbed: z.boolean().optional(),
   /** The recovery time objective. */
   rtoMs: ms.nullish(),

@@ -1,6 +1,14 @@
 /** On kubeadm: how long the application was down, and how long the control plane. */
 import { z } from "zod";
-import { entriesOf, type Infer, type Ledger, type ProbeSchedule, type ServiceProbeEntry } from "../../ledger/index.ts";
+import {
+  entriesOf,
+  UNAUTHENTICATED,
+  UNKNOWN_AUTHORITY,
+  type Infer,
+  type Ledger,
+  type ProbeSchedule,
+  type ServiceProbeEntry,
+} from "../../ledger/index.ts";
 import { loopLag } from "./blind-spots.ts";
 
 export const APPLICATION_PROBE: ProbeSchedule = { periodMs: 500, timeoutMs: 2000 };
@@ -18,6 +26,8 @@ export const DOWNTIMES = z.strictObject({
   application: DOWNTIME,
   /** No API server took a write. */
   controlPlane: DOWNTIME,
+  /** Set if that outage is ongoing only for clients of the old CA, because an API server is up and has another. */
+  hasNewCa: z.exactOptional(z.literal(true)),
 });
 
 type Probe = Pick<ServiceProbeEntry, "ok" | "sentAtMs"> & { readonly node?: string };
@@ -32,7 +42,22 @@ export function measureDowntime(ledger: Ledger): Infer<typeof DOWNTIMES> | undef
   const writes = entriesOf(ledger, "service-probe")
     .filter(({ ok, sentAtMs }) => ok !== null && sentAtMs >= first.sentAtMs && sentAtMs <= last.sentAtMs)
     .toSorted(bySendTime);
-  return { application: downtimeOf(requests), controlPlane: downtimeOf(writes) };
+  const controlPlane = downtimeOf(writes);
+
+  const hasNewCa = controlPlane.isOngoing && nodesWithNewCa(ledger).length > 0;
+  return { application: downtimeOf(requests), controlPlane, ...(hasNewCa && { hasNewCa }) };
+}
+
+/** On kubeadm: the nodes whose API server was up at the last probe, but did not use the CA from before the fault. */
+export function nodesWithNewCa(ledger: Ledger): readonly string[] {
+  if (ledger.header.spec.checks.every(({ id }) => id !== "credentials-accepted")) return [];
+
+  const probes = entriesOf(ledger, "service-probe").filter(({ ok }) => ok !== null);
+  const lastReasonByNode = new Map(probes.map(({ node, reason }) => [node, reason]));
+
+  return [...lastReasonByNode]
+    .filter(([, reason]) => reason === UNKNOWN_AUTHORITY || reason === UNAUTHENTICATED)
+    .map(([node]) => node);
 }
 
 /** The requests to the shop. */

@@ -1,9 +1,26 @@
-/** What the client of the user's application has seen, where that may explain a failure. */
+/** What the pods and the client of the user's application have reported, where that may explain a failure. */
 import { plural } from "../../core/index.ts";
-import { isAboutApplication, isAboutDeadService, type DrillResult, type Finding } from "../judge/index.ts";
+import {
+  describeUnreadyPods,
+  isAboutApplication,
+  isAboutDeadService,
+  type DrillResult,
+  type Finding,
+} from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { toSentence } from "./format.ts";
+import { plainText } from "./plain-text.ts";
 import { failedStepOf } from "./steps.ts";
+
+/** Quotes the pods that are not ready, if a service stayed down, or did not work before the fault. */
+export function quoteUnreadyPods(ledger: Ledger, { findings }: DrillResult): readonly string[] {
+  const hasOutage = findings
+    .filter(isAboutDeadService)
+    .some(({ isExcused, outcome, reason }) => outcome === "failed" || isExcused || reason === "cut-short");
+  const hasNeverWorked = entriesOf(ledger, "run-error").some(({ phase }) => phase === "application");
+
+  return hasOutage || hasNeverWorked ? describeUnreadyPods(ledger).map(plainText).map(toSentence) : [];
+}
 
 /** Quotes the error of the last `write`, if that call and the run have both failed. */
 export function quoteLastWriteError(

@@ -204,10 +204,11 @@ export function describeDowntimes(result: DrillResult): string | undefined {
 }
 
 /** Follows the service's name. */
-export function describeDowntime({ stillDownSince, totalMs }: ServiceDowntime): string {
+export function describeDowntime({ hasNewCa, stillDownSince, totalMs }: ServiceDowntime): string {
   if (totalMs === undefined) return "not measured";
 
   const total = formatProbed(totalMs);
+  if (hasNewCa) return `${total} for clients of the old CA, which it does not accept although it is up again`;
   if (stillDownSince === "recovery") return `${total}, and still down`;
   if (stillDownSince === "reboot") {
     return totalMs === 0 ? "down since the reboot" : `${total}, and down again since the reboot`;

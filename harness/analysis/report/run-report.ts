@@ -1,7 +1,8 @@
 /** Builds the content that all report formats share. Does no I/O. */
-import type { Outcome } from "../../core/index.ts";
+import { unique, type Outcome } from "../../core/index.ts";
 import { hostNamesOf, separateOtherServices, type HostNames, type Ledger } from "../../ledger/index.ts";
 import { CHECKS, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
+import { quoteUnreadyPods } from "./application.ts";
 import { describeCause, describeCausesWithFixes, describeQuote, stateBehindStop } from "./causes.ts";
 import { linesOfBlock, numberBlocks, splitFailure, type FailureBlock } from "./blocks.ts";
 import { caveatsOf } from "./caveats.ts";
@@ -71,7 +72,8 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
   const failedStep = result.outcome === "passed" ? null : failedStepOf(ledger);
   const { headline, notes, rest, sources: used } = openingOf(ledger, result, failedStep);
   const { blocks, explanation: remainder } = splitFailure({ ledger, result, failedStep, problems, used });
-  const explanation = [...rest, ...remainder];
+  // A failed check of the application has quoted the pods already.
+  const explanation = unique([...rest, ...remainder, ...quoteUnreadyPods(ledger, result)]);
 
   return {
     result,

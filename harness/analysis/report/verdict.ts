@@ -1,6 +1,7 @@
 /** The short verdict at the end of a run, for a terminal. docs/reference/reports.md describes its parts. */
 import { styleText } from "node:util";
 import { printable, type Outcome } from "../../core/index.ts";
+import { needsOtherHost } from "../judge/index.ts";
 import { numberBlocks, paragraphsOfBlock } from "./blocks.ts";
 import { describeHowToRecover } from "./causes.ts";
 import { escapeLine, keepFirstChars } from "./escape.ts";
@@ -76,7 +77,7 @@ function figureRows(report: RunReport): readonly Fact[] {
 
 function nextStepRows({ result }: RunReport, { reportFile, rerunCommand }: RenderVerdictOptions): readonly Fact[] {
   const reportRow = { label: "report", value: reportFile ?? "not written" };
-  if (rerunCommand === undefined || result.outcome === "passed") return [reportRow];
+  if (rerunCommand === undefined || result.outcome === "passed" || needsOtherHost(result)) return [reportRow];
 
   const canDebug = result.outcome === "failed" && result.control === "none" && result.runbookKind !== "corrected";
   const rerunRow = canDebug

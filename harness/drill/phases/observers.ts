@@ -56,12 +56,13 @@ const OBSERVERS: readonly ListedObserver[] = [
   { when: "steady", start: watchOldToken, needsOldCluster: true },
   { when: "steady", start: watchLeftRunning },
   { when: "steady", start: watchFiles },
+  // It also explains why the next two fail to start.
+  { when: "steady", start: watchUnreadyPods },
   { when: "steady", start: async (ctx) => watchKubernetes(ctx, async () => mayBackupHoldStore(ctx)) },
   // On Kubernetes, it needs the cluster's DNS, which `watchKubernetes` has waited for.
   { when: "steady", start: watchApplication },
   { when: "steady", start: watchVolumes },
   { when: "steady", start: watchImages },
-  { when: "steady", start: watchUnreadyPods },
   { when: "steady", start: watchBackupJobs },
   // It would record what those above create as changes.
   { when: "steady", start: watchMembers },

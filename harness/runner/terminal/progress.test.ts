@@ -224,6 +224,22 @@ test("shows a proven failure at once, and which checks are awaited", async () =>
   expect(output.text()).toContain("Waiting for new pods and Services");
 });
 
+test("names a pod that is not ready while the drill waits after the reboot", async () => {
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const output = stream(false);
+  using progress = new Progress(output.stream, { mode: "lines" });
+  const pods = [{ name: "kube-system/kube-proxy-x", state: "CrashLoopBackOff", message: "no permission" }];
+
+  progress.entry({ kind: "phase", atMs: 0, phase: "convergence" });
+  progress.entry({ kind: "phase", atMs: 1, phase: "rolling-restart" });
+  progress.entry({ kind: "restart", atMs: 2, event: "all-restarted", node: null, detail: "" });
+  progress.entry({ kind: "unready-pods", atMs: 3, pods });
+  await vi.advanceTimersByTimeAsync(30_000);
+
+  expect(output.text()).toContain("kube-system/kube-proxy-x is not ready (CrashLoopBackOff)");
+});
+
 const HOSTILE_DRILL: readonly ProgressEntry[] = [
   { kind: "phase", atMs: 0, phase: "runbook" },
   { kind: "role", part: "recovery", atMs: 1, role: HOSTILE, node: HOSTILE, reason: HOSTILE },

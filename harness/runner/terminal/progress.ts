@@ -101,6 +101,8 @@ export class Progress implements Disposable {
   /** Set while the drill waits for a recovery: after the runbook, and after its own restarts. */
   #isWaiting = false;
   #awaitsApplication = false;
+  /** The first of the pods that are not ready in this wait. */
+  #unreadyPod: EntryOf<"unready-pods">["pods"][number] | undefined;
   #phase: CurrentPhase | undefined;
   #runningStep: string | undefined;
   /** What the status line calls the phase, which may have no line of its own. */
@@ -191,7 +193,11 @@ export class Progress implements Disposable {
       case "application-wait":
         this.#awaitsApplication = entry.event === "begins";
         break;
+      case "unready-pods":
+        this.#unreadyPod = entry.pods[0];
+        break;
       case "restart":
+        this.#unreadyPod = undefined;
         this.#isWaiting = entry.event === "all-restarted";
         break;
       default:
@@ -208,6 +214,7 @@ export class Progress implements Disposable {
     this.#activity = LABEL_BY_PHASE[name] ?? this.#activity;
     this.#isWaiting = name === "convergence";
     this.#awaitedChecks.clear();
+    this.#unreadyPod = undefined;
 
     const mayBeSkipped = name === "rejoin" || name === "upgrade";
     // The members are not probed in these phases.
@@ -253,6 +260,8 @@ export class Progress implements Disposable {
     const writableCount = probedMembers.filter((node) => this.#takesWritesByNode.get(node)).length;
     const activity = this.#isWaiting ? this.#describeWait(writableCount === probedMembers.length) : this.#activity;
     const parts = [this.#runningStep ?? describeAwaited(this.#awaitedChecks) ?? activity];
+    const pod = this.#isWaiting ? this.#unreadyPod : undefined;
+    if (pod !== undefined) parts.push(`${pod.name} is not ready (${pod.state})`);
     if (probedMembers.length > 0) parts.push(`${writableCount} of ${probedMembers.length} members accept writes`);
     parts.push(describeTime(elapsedMs, usualDurationMs));
     const text = parts.join(" · ");

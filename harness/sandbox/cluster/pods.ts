@@ -26,6 +26,9 @@ export interface Pod {
   };
   readonly status: {
     readonly phase: string;
+    /** Why the kubelet has ended the whole pod, such as `Evicted`. */
+    readonly reason?: string;
+    readonly message?: string;
     readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[];
     readonly initContainerStatuses?: readonly ContainerStatus[];
     readonly containerStatuses?: readonly ContainerStatus[];
@@ -36,7 +39,10 @@ export interface ContainerStatus {
   readonly name: string;
   readonly ready: boolean;
   readonly restartCount: number;
-  readonly state: { readonly waiting?: { readonly reason: string; readonly message?: string } };
+  readonly state: {
+    readonly waiting?: { readonly reason: string; readonly message?: string };
+    readonly terminated?: { readonly reason?: string; readonly message?: string };
+  };
 }
 
 /** A Job would do its work again, and a Node owns only the API's copy of a static pod. */

@@ -47,7 +47,8 @@ export function notAcknowledged({ outcome, reason }: Failure): Attempt {
 
 type AnyReply = { readonly kind: string } | TransportFailure;
 
-function failureMatcher(stage: CallStage, ...codes: readonly string[]): (reply: AnyReply) => boolean {
+/** Matches a failure in this stage with one of the error codes, or with any if none is given. */
+export function failureMatcher(stage: CallStage, ...codes: readonly string[]): (reply: AnyReply) => boolean {
   return (reply) => "stage" in reply && reply.stage === stage && (codes.length === 0 || codes.includes(reply.code));
 }
 

@@ -11,6 +11,7 @@ import {
 } from "../../changes/index.ts";
 import { listOf } from "../../../core/index.ts";
 import { listHosts } from "../../../ledger/index.ts";
+import { nodesWithNewCa } from "../../measure/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import { hasRunItsCourse, listedMembers } from "../facts/cluster.ts";
 import { dataChangesIn, failingMembers, manifestOf, membersOf, type MemberFacts } from "../facts/members.ts";
@@ -91,7 +92,7 @@ export function exits(run: FailedRun): readonly State[] {
 /** The members that run, and take no writes for a reason that is no other state. */
 export function noWrites(run: FailedRun, others: readonly MemberFacts[]): readonly State[] {
   // A member that refuses Drillbook's credentials may take the writes of others.
-  if (run.hasFailed("credentials-accepted")) return [];
+  if (run.hasFailed("credentials-accepted") || nodesWithNewCa(run.ledger).length > 0) return [];
 
   const members = others.filter((member) => (member.isRunning && !member.isServing) || failsAtRestart(run, member));
   const refusal = `${run.program} accepts no writes on`;

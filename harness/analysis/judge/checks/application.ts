@@ -29,6 +29,8 @@ import type { Evidence } from "../evidence.ts";
 import { restartGapReason } from "../gaps.ts";
 import { describeUnusedClaims, findRolloutProblem } from "../rollout.ts";
 import { judgeStaysDown } from "../stays-down.ts";
+import { describeUnreadyPods } from "../unready-pods.ts";
+import { phaseAtMs } from "./quiet-periods.ts";
 
 export const APPLICATION_CHECKS = {
   "application-data-kept": {
@@ -179,8 +181,9 @@ function noteIsolatedFailures(evidence: Evidence): readonly string[] {
 }
 
 /** The database may be back while another part of the application lacks its Secret. */
-function noteUnreadyPods({ all }: Evidence): readonly string[] {
-  const pods = all("unready-pods").flatMap((entry) => entry.pods);
+function noteUnreadyPods(evidence: Evidence): readonly string[] {
+  const rebootAtMs = phaseAtMs(evidence, "rolling-restart") ?? Infinity;
+  const pods = evidence.all("unready-pods").findLast(({ atMs }) => atMs <= rebootAtMs)?.pods ?? [];
   if (pods.length === 0) return [];
 
   const labels = pods.map(({ name, state }) => `${name} (${state})`);
@@ -192,17 +195,13 @@ const LAST_CALLS = 50;
 const MAX_ERRORS = 3;
 
 function explainOutage(
-  { all, inRecovery }: Evidence,
+  { inRecovery, ledger }: Evidence,
   kind: "application-read" | "application-write",
 ): readonly string[] {
-  const pods = all("unready-pods").flatMap((entry) => entry.pods);
   const lastCalls = inRecovery(kind).slice(-LAST_CALLS).toReversed();
   const errors = unique(lastCalls.flatMap((call) => describeError(call) ?? []));
 
-  return [
-    ...pods.map(({ message, name, state }) => `the pod ${name} is not ready (${state}): ${message}`),
-    ...errors.slice(0, MAX_ERRORS),
-  ];
+  return [...describeUnreadyPods(ledger), ...errors.slice(0, MAX_ERRORS)];
 }
 
 function describeError(call: EntryOf<"application-read"> | EntryOf<"application-write">): string | null {

@@ -270,6 +270,8 @@ function judgeSideEffects(
       `The runbook may have other side effects, because these checks were not evaluated: ${undecidedCheckIds.join(", ")}.`,
       summaries,
     );
+    if (results.some(({ reason }) => reason === "no-statistics")) return { ...result, reason: "no-statistics" };
+
     const isExcusedByHost = results.some(({ isExcused, reason }) => isExcused && reason === "host-overloaded");
     return isExcusedByHost ? { ...result, reason: "host-overloaded", isExcused: true } : result;
   }

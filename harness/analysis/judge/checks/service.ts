@@ -1,7 +1,7 @@
 /** Checks that the cluster serves clients again, through every member. */
 import { formatMs, plural } from "../../../core/index.ts";
 import { listHosts, type PromisedService } from "../../../ledger/index.ts";
-import type { ProblemsAtEnd, Span } from "../../measure/index.ts";
+import { nodesWithNewCa, type ProblemsAtEnd, type Span } from "../../measure/index.ts";
 import { excusableSpan, spanAfterFault } from "../noise.ts";
 import {
   ALL_RUN_KINDS,
@@ -268,6 +268,11 @@ function judgeUnsteadyEnd(evidence: Evidence, { late, nodesWithoutWrites, ongoin
 
 function describeOutage(nodesWithoutWrites: readonly string[], { ledger, nodes }: Evidence): string | undefined {
   if (nodesWithoutWrites.length === 0) return undefined;
+
+  const refusingNodes = nodesWithNewCa(ledger);
+  if (refusingNodes.length > 0) {
+    return `the Kubernetes API on ${listHosts(ledger, refusingNodes)} is up, but does not accept the old CA's certificate`;
+  }
 
   const hosts = listHosts(ledger, nodesWithoutWrites);
   if (nodesWithoutWrites.length === 1) return `${hosts} accepts no writes`;

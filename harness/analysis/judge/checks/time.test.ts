@@ -4,7 +4,9 @@ import { AT, healthyLedger } from "../../../../fixtures/ledgers/build.ts";
 import { patchEntries, withEntries, without, withSpec } from "../../../../fixtures/ledgers/edit.ts";
 import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
 import type { Ledger, RunbookRecord } from "../../../ledger/index.ts";
-import { judge, runRecord } from "../index.ts";
+import { renderVerdict, runReport } from "../../report/index.ts";
+import { classifyRun } from "../../rto/rto.ts";
+import { judge, mayRetry, runRecord } from "../index.ts";
 
 const healthy = healthyLedger();
 const stalled = patchEntries(healthy, "loop-lag", { atMs: 14_000, loop: "drill" }, { maxLagMs: 900 });
@@ -36,6 +38,32 @@ describe.for([
 
   test("fails a larger miss", () => {
     expect(judgeRto(ledger, 5000).outcome).toBe("failed");
+  });
+});
+
+describe("without scheduler statistics", () => {
+  const unmeasured = patchEntries(healthy, "processor-wait", {}, { waitedMs: 0, timeslices: 0 });
+
+  test("passes a recovery within the RTO, and keeps its time out of the history", () => {
+    const result = judge(unmeasured);
+
+    expect(result.outcome).toBe("passed");
+    expect(runRecord(result)).toMatchObject({ isTimeDisturbed: true, recoveryTimeMs: null });
+  });
+
+  test("lets `rto` count a met objective, but prove no miss", () => {
+    expect(classifyRun(judge(unmeasured), 9000)).toBe("met");
+    expect(classifyRun(judge(unmeasured), 1000)).toBe("slow");
+  });
+
+  test("is inconclusive after a miss, and neither retries nor suggests it", () => {
+    const ledger = withSpec(unmeasured, { objectives: { rtoMs: 1000, rpoMs: 0 } });
+    const result = judge(ledger);
+    const verdict = renderVerdict(runReport(ledger, result), { color: false, reportFile: null, rerunCommand: "run" });
+
+    expect(verdict).toMatch(/^INCONCLUSIVE .*the recovery took .*no scheduler statistics/s);
+    expect(verdict).not.toMatch(/retry/i);
+    expect(mayRetry(runRecord(result), result, ledger)).toBe(false);
   });
 });
 

@@ -4,13 +4,20 @@ import { listHosts } from "../../../ledger/index.ts";
 import { alertRule, loopLag, MAX_HOLD_GAP_MS, type Span } from "../../measure/index.ts";
 import { failed, inconclusive, passed, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
-import { findOverload, MAX_LAG_MS, possibleDelayMs, spanOfRecovery, excusableSpan } from "../noise.ts";
+import {
+  findOverload,
+  lacksSchedulerStatistics,
+  MAX_LAG_MS,
+  possibleDelayMs,
+  spanOfRecovery,
+  excusableSpan,
+} from "../noise.ts";
 import { omittedWaitsOf, totalOmittedMs } from "../omitted-waits.ts";
 
 /** A stall or a slow host makes a recovery look longer, never shorter. So it can excuse a miss, but spoils no pass. */
 export const TIME_CHECKS = {
   "timing-reliable": {
-    proves: `The measured recovery time is a reliable upper bound. The runbook started after a real alert, no probe exceeded its timeout, and the load on the host was measured. Probing never paused for more than ${MAX_HOLD_GAP_MS} ms during the hold period.`,
+    proves: `The measured recovery time is a reliable upper bound. The runbook started after a real alert, and no probe exceeded its timeout. Probing never paused for more than ${MAX_HOLD_GAP_MS} ms during the hold period.`,
     reason: "If Drillbook stalls on a busy host, its probes can miss an outage.",
     source: "https://nodejs.org/en/docs/guides/dont-block-the-event-loop",
     judge: judgeTimeReliability,
@@ -60,6 +67,8 @@ function judgeMiss(evidence: Evidence, missMs: number, summary: string): CheckRe
 
   const delayMs = possibleDelayMs(evidence);
   if (missMs > delayMs) return failed(summary);
+  // With a period, the outcome rule excuses the miss, and says what is missing.
+  if (lacksSchedulerStatistics(evidence)) return failed(summary, [], period);
 
   const excuse = `Drillbook's own delays and the members' wait for a CPU can explain up to ${formatMs(delayMs, "up")}.`;
   return { ...inconclusive(`${summary} ${excuse}`), isExcused: true, excuse, period };
@@ -71,7 +80,8 @@ function judgeTimeReliability(evidence: Evidence): CheckResult {
 
   const span = spanOfRecovery(evidence);
   const overload = findOverload(evidence, span);
-  if (overload?.isMeasured === false) return inconclusive(`The recovery time is unreliable: ${overload.text}.`);
+  const lacksSamples = overload?.isMeasured === false && !lacksSchedulerStatistics(evidence);
+  if (lacksSamples) return inconclusive(`The recovery time is unreliable: ${overload.text}.`);
 
   const { maxMs, unmeasuredMs } = loopLag(all("loop-lag"), "drill", span);
   if (maxMs === null) return inconclusive("Drillbook's own delays were not measured.");

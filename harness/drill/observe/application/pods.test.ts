@@ -64,3 +64,21 @@ test("names a pod that is not replaced", async () => {
 
   expect(problem).toBe("no ready pod replaced orders/db-0");
 });
+
+test("lists only the NetworkPolicies that restrict ingress in the application's namespaces", async () => {
+  const policyOf = (namespace: string, name: string, policyTypes: readonly string[]) => ({
+    metadata: { namespace, name },
+    spec: { policyTypes },
+  });
+  const policies = [
+    policyOf("orders", "deny-all", ["Ingress", "Egress"]),
+    policyOf("orders", "no-egress", ["Egress"]),
+    policyOf("other", "deny-all", ["Ingress"]),
+  ];
+  const call: ApiCall = async ({ path }) => {
+    const items = path === "/apis/networking.k8s.io/v1/networkpolicies" ? policies : [podOf("db")];
+    return { status: 200, body: { items } };
+  };
+
+  expect(await new ApplicationPods(call, RUN, 0).listIngressPolicies()).toEqual(["orders/deny-all"]);
+});

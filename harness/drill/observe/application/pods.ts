@@ -11,6 +11,11 @@ interface Service extends Pick<KubeObject, "metadata"> {
   readonly spec: { readonly selector?: Readonly<Record<string, string>> };
 }
 
+interface NetworkPolicy extends Pick<KubeObject, "metadata"> {
+  /** The API server fills in the types if the manifest has none. */
+  readonly spec: { readonly policyTypes: readonly string[] };
+}
+
 export class ApplicationPods {
   readonly #call: ApiCall;
   readonly #run: RunContext;
@@ -38,6 +43,16 @@ export class ApplicationPods {
       hasService: services.some((service) => selects(service, pod)),
       claims: claimsOf(pod).filter((claim) => lastingNames.has(claim)),
     }));
+  }
+
+  /** The NetworkPolicies that restrict ingress in these pods' namespaces, as `NAMESPACE/NAME`. */
+  async listIngressPolicies(): Promise<readonly string[]> {
+    const namespaces = new Set((await this.#listActive()).map(({ metadata }) => metadata.namespace));
+    const policies = await list<NetworkPolicy>(this.#call, pathOf("networkpolicies"));
+
+    return policies
+      .filter(({ metadata, spec }) => namespaces.has(metadata.namespace) && spec.policyTypes.includes("Ingress"))
+      .map(nameOf);
   }
 
   /**
@@ -126,6 +141,6 @@ function selects({ metadata, spec: { selector } }: Service, pod: Pod): boolean {
   return Object.entries(selector).every(([label, value]) => pod.metadata.labels?.[label] === value);
 }
 
-function nameOf({ metadata }: KubeObject | Pod): string {
+function nameOf({ metadata }: Pick<KubeObject | Pod, "metadata">): string {
   return `${metadata.namespace}/${metadata.name}`;
 }

@@ -15,6 +15,12 @@ const READ = { kind: "read" } as const;
 const TIMEOUT_MS = 30_000;
 const APPEND = "appendFileSync(DATA, `${id}\\n`)";
 
+function deploymentReply(replicas: number, status: object) {
+  return { status: 200, body: { metadata: { generation: 2 }, spec: { replicas }, status } };
+}
+
+const RUNNING = deploymentReply(1, { observedGeneration: 2, readyReplicas: 1 });
+
 const test = base.extend<{ folder: string }>({
   // oxlint-disable-next-line no-empty-pattern -- Vitest needs a pattern as a fixture's first argument
   folder: async ({}, use) => {
@@ -112,8 +118,7 @@ describe("the observer", () => {
   test("pauses the writes while the workload is scaled to 0, even if the API goes down", async ({ folder }) => {
     const ledger = memoryLedger();
     const { process, run } = setUp(folder, APPEND);
-    const running = { status: 200, body: { spec: { replicas: 1 } } };
-    const call = vi.fn<ApiCall>().mockResolvedValue(running);
+    const call = vi.fn<ApiCall>().mockResolvedValue(RUNNING);
     await using workload = await watchWorkload(call, run, "orders/deployment/api");
     await using _observer = await watchProcess({ ledger, run, spec, timeoutMs: TIMEOUT_MS }, process, { workload });
     const lastOutcomes = () =>
@@ -122,11 +127,34 @@ describe("the observer", () => {
         .slice(-3)
         .map(({ outcome }) => outcome);
 
-    call.mockResolvedValueOnce({ status: 200, body: { spec: {} } }).mockResolvedValue({ status: null, body: "" });
+    call.mockResolvedValueOnce(deploymentReply(0, {})).mockResolvedValue({ status: null, body: "" });
     await expect.poll(lastOutcomes, { timeout: TIMEOUT_MS }).toEqual(["paused", "paused", "paused"]);
 
-    call.mockResolvedValue(running);
+    call.mockResolvedValue(RUNNING);
     await expect.poll(lastOutcomes, { timeout: TIMEOUT_MS }).toContain("acknowledged");
+  });
+
+  test.for([
+    { when: "no pod is ready", status: { observedGeneration: 2 } },
+    { when: "its status is older than the scaling", status: { observedGeneration: 1, readyReplicas: 1 } },
+  ])("keeps the writes paused after the workload is scaled up if $when", async ({ status }, { folder }) => {
+    const call = vi.fn<ApiCall>().mockResolvedValue(RUNNING);
+    await using workload = await watchWorkload(call, setUp(folder, APPEND).run, "orders/deployment/api");
+
+    call.mockResolvedValueOnce(deploymentReply(0, {})).mockResolvedValue(deploymentReply(1, status));
+    await expect.poll(workload.pauseReason).toContain("orders/deployment/api has no ready pod");
+
+    call.mockResolvedValue(RUNNING);
+    await expect.poll(workload.pauseReason).toBeUndefined();
+  });
+
+  test("names a NetworkPolicy if the writes fail before the fault", async ({ folder }) => {
+    const { process, run } = setUp(folder, `throw new Error("timed out")`);
+    const pods = { describe: vi.fn(), replaceAll: vi.fn(), listIngressPolicies: async () => ["orders/deny-all"] };
+
+    const watching = watchProcess({ ledger: memoryLedger(), run, spec, timeoutMs: 1000 }, process, { pods });
+
+    await expect(watching).rejects.toThrow("The NetworkPolicy orders/deny-all may block");
   });
 
   test("refuses a workload that does not exist", async ({ folder }) => {
@@ -144,7 +172,8 @@ describe("the observer", () => {
       return null;
     };
     const ctx = { ledger: memoryLedger(), run, spec, timeoutMs: TIMEOUT_MS };
-    await using observer = await watchProcess(ctx, process, { pods: { describe: async () => [], replaceAll } });
+    const pods = { describe: async () => [], listIngressPolicies: async () => [], replaceAll };
+    await using observer = await watchProcess(ctx, process, { pods });
     await observer.beforeFault?.();
     await observer.afterRecovery?.();
 

@@ -1,6 +1,6 @@
 /** Writes to the user's application throughout the drill, and waits until it is back with its data. */
 import { addAbortListener } from "node:events";
-import { DrillError, formatMs, plural, waitUntil } from "../../../core/index.ts";
+import { DrillError, formatMs, listOf, plural, waitUntil } from "../../../core/index.ts";
 import type { EntryOf } from "../../../ledger/index.ts";
 import { heldForMs, OUTAGE_WINDOW_MS, type ApplicationPass } from "../../../analysis/measure/index.ts";
 import { hasFeature, type Platform } from "../../../sandbox/cluster/index.ts";
@@ -28,7 +28,7 @@ interface Context extends ClientContext {
 
 /** What an application has only on Kubernetes. */
 interface KubernetesParts {
-  readonly pods?: Pick<ApplicationPods, "describe" | "replaceAll">;
+  readonly pods?: Pick<ApplicationPods, "describe" | "listIngressPolicies" | "replaceAll">;
   readonly workload?: WatchedWorkload;
 }
 
@@ -80,10 +80,10 @@ export async function watchProcess(
   const traffic = cleanup.use(new AsyncDisposableStack());
 
   const { error } = await readUntilAnswered(ctx, timeoutMs, async () => client.read());
-  if (error !== null) throw notWorkingError(`readAll fails (${error})`);
+  if (error !== null) throw notWorkingError(`readAll fails (${error})`, await describePolicies(pods));
 
   traffic.use(client.keepWriting());
-  await awaitFirstWrites(ctx, client);
+  await awaitFirstWrites(ctx, client, pods);
 
   let rtoEndMs = 0;
   // A restore may go on after the runbook has ended, so missing data gets until the RTO.
@@ -144,9 +144,21 @@ export async function watchProcess(
   };
 }
 
-function notWorkingError(problem: string): DrillError {
+function notWorkingError(problem: string, hint?: string): DrillError {
   const message = `the application does not work before the fault: ${problem}. Check its functions in drill.ts, and how it is deployed`;
-  return new DrillError("environment", "application", message);
+  return new DrillError("environment", "application", hint === undefined ? message : `${message}. ${hint}`);
+}
+
+/** Names the NetworkPolicies that can make a call fail. Undefined if there are none. */
+async function describePolicies(pods: KubernetesParts["pods"]): Promise<string | undefined> {
+  const policies = (await pods?.listIngressPolicies().catch(() => [])) ?? [];
+  if (policies.length === 0) return undefined;
+
+  const subject = `The ${policies.length === 1 ? "NetworkPolicy" : "NetworkPolicies"} ${listOf(policies)}`;
+  // Policies only add to what is allowed, so this works whatever the others say.
+  const remedy =
+    "To rule that out, add a policy to the drill's manifests that allows all ingress to the pods that you call";
+  return `${subject} may block these functions, because they connect from outside the cluster. ${remedy}`;
 }
 
 /** Returns the last attempt. */
@@ -161,12 +173,19 @@ async function readUntilAnswered({ run }: Context, withinMs: number, attempt: ()
   }
 }
 
-async function awaitFirstWrites({ run, timeoutMs }: Context, client: ApplicationClient): Promise<void> {
+async function awaitFirstWrites(
+  { run, timeoutMs }: Context,
+  client: ApplicationClient,
+  pods: KubernetesParts["pods"],
+): Promise<void> {
   if (await waitUntil(run, timeoutMs, () => client.acknowledgedCount >= WRITES_BEFORE_BACKUP)) return;
 
   const progress = `${client.acknowledgedCount} of ${WRITES_BEFORE_BACKUP} writes were acknowledged`;
   const lastError = client.lastWrite?.error;
-  throw notWorkingError(`only ${progress} within ${formatMs(timeoutMs)}${lastError ? ` (${lastError})` : ""}`);
+  const problem = `only ${progress} within ${formatMs(timeoutMs)}${lastError ? ` (${lastError})` : ""}`;
+
+  const hasCallFailed = client.lastWrite?.outcome === "unknown";
+  throw notWorkingError(problem, hasCallFailed ? await describePolicies(pods) : undefined);
 }
 
 /** Otherwise the runbook would be blamed for what `write` never stores, or `readAll` never shows. */

@@ -6,13 +6,15 @@ import { pathOf, send, type ApiCall } from "../kubernetes/application.ts";
 /** Shorter than the time that a pod needs to stop, so that the writes end before a runbook's wait for that does. */
 const PERIOD_MS = 100;
 
-interface Scale {
-  /** The API omits a count of 0. */
+/** A Deployment or a StatefulSet. The API may omit a count of 0. */
+interface Workload {
+  readonly metadata: { readonly generation: number };
   readonly spec: { readonly replicas?: number };
+  readonly status: { readonly observedGeneration?: number; readonly readyReplicas?: number };
 }
 
 export interface WatchedWorkload extends AsyncDisposable {
-  /** Why the writes must pause. Undefined while the workload has replicas. */
+  /** Why the writes must pause. Undefined while the workload has replicas, and a ready pod. */
   readonly pauseReason: () => string | undefined;
 }
 
@@ -22,24 +24,31 @@ export interface WatchedWorkload extends AsyncDisposable {
  */
 export async function watchWorkload(call: ApiCall, run: RunContext, workload: string): Promise<WatchedWorkload> {
   const [namespace = "", kind, name = ""] = workload.split("/");
-  const path = `${pathOf(`${kind}s`, { name, namespace })}/scale`;
+  const read = async (): Promise<Workload | null> => send(call, { path: pathOf(`${kind}s`, { name, namespace }) });
 
-  const findProblem = async (): Promise<string | undefined> => {
-    const scale = await send<Scale>(call, { path });
-    if (scale === null) return `${workload} does not exist`;
-
-    return scale.spec.replicas ? undefined : `${workload} is scaled to 0`;
-  };
-
-  let problem = await findProblem();
-  if (problem !== undefined) {
-    const message = `application.workload: ${problem} before the fault. Fix its name in drill.ts, or deploy it`;
+  const first = await read();
+  let problem = findProblem(first, false);
+  if (!first?.spec.replicas) {
+    const message = `application.workload: ${workload} ${problem} before the fault. Fix its name in drill.ts, or deploy it`;
     throw new DrillError("environment", "application", message);
   }
 
   const polling = repeatInBackground(run, PERIOD_MS, async () => {
     // Pods stay as they are while the API server is down.
-    problem = await findProblem().catch(() => problem);
+    problem = await read().then(
+      (current) => findProblem(current, problem !== undefined),
+      () => problem,
+    );
   });
-  return { ...polling, pauseReason: () => problem && `the writes are paused, because ${problem}` };
+  return { ...polling, pauseReason: () => problem && `the writes are paused, because ${workload} ${problem}` };
+}
+
+function findProblem(workload: Workload | null, isPaused: boolean): string | undefined {
+  if (workload === null) return "does not exist";
+  if (!workload.spec.replicas) return "is scaled to 0";
+
+  // Until the controller has seen the scaling, the status may count the pods from before the pause.
+  const { observedGeneration = 0, readyReplicas = 0 } = workload.status;
+  const isStale = isPaused && observedGeneration < workload.metadata.generation;
+  return readyReplicas === 0 || isStale ? "has no ready pod" : undefined;
 }

@@ -81,6 +81,7 @@ const API_GROUPS: Readonly<Record<string, string>> = {
   clusterrolebindings: "apis/rbac.authorization.k8s.io",
   tokenreviews: "apis/authentication.k8s.io",
   leases: "apis/coordination.k8s.io",
+  networkpolicies: "apis/networking.k8s.io",
 };
 
 export function pathOf(resource: string, { name, namespace }: Partial<App> = {}): string {

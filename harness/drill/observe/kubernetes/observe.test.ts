@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { KubernetesCheckId } from "../../../ledger/index.ts";
-import { ApiError, FRESH, pathOf, SCALED, SHOP, type ApiCall } from "./application.ts";
+import { firstToAnswer, FRESH, list, pathOf, SCALED, SHOP, type ApiCall } from "./application.ts";
 import { OBSERVERS, type Scene } from "./observe.ts";
 
 test.each([
@@ -35,19 +35,34 @@ test.each([
 });
 
 test("gives the reason kubeconfig-refused when the API answers 401", async () => {
-  const refusal = new ApiError({ path: "/api/v1/pods" }, { status: 401, body: "Unauthorized" });
-  const scene = { pods: async () => Promise.reject(refusal) };
+  const call: ApiCall = async () => ({ status: 401, body: "Unauthorized" });
+  const scene = { members: ["n1"], callOn: () => call, pods: async () => list(call, "/api/v1/pods") };
 
   const { reason } = await OBSERVERS["credentials-accepted"](scene as unknown as Scene);
 
   expect(reason).toBe("kubeconfig-refused");
 });
 
-test("cannot judge the credentials when the server's certificate lacks the node's address", async () => {
-  const mismatch = new ApiError({ path: "/api/v1/pods" }, { status: null, body: "ERR_TLS_CERT_ALTNAME_INVALID" });
-  const scene = { pods: async () => Promise.reject(mismatch) };
+test("gives the reason kubeconfig-refused when one API server has a new CA, and the last is down", async () => {
+  const scene = sceneWithoutApi("UNABLE_TO_VERIFY_LEAF_SIGNATURE", "ECONNREFUSED");
 
-  await expect(OBSERVERS["credentials-accepted"](scene as unknown as Scene)).rejects.toBe(mismatch);
+  const { reason } = await OBSERVERS["credentials-accepted"](scene);
+
+  expect(reason).toBe("kubeconfig-refused");
+});
+
+/** Each member's API server fails with one of the error codes. */
+function sceneWithoutApi(...codes: readonly string[]): Scene {
+  const callOn = (code: string) => async () => ({ status: null, body: code });
+  const call = firstToAnswer(codes, async (code) => callOn(code)());
+
+  return { members: codes, callOn, pods: async () => list(call, "/api/v1/pods") } as unknown as Scene;
+}
+
+test("cannot judge the credentials when the server's certificate lacks the node's address", async () => {
+  const scene = sceneWithoutApi("ERR_TLS_CERT_ALTNAME_INVALID");
+
+  await expect(OBSERVERS["credentials-accepted"](scene)).rejects.toThrow("ERR_TLS_CERT_ALTNAME_INVALID");
 });
 
 const SAMPLE = { shop: SHOP, retired: { ...SHOP, name: "retired" }, later: { ...SHOP, name: "later" } };

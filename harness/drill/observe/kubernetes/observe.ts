@@ -4,9 +4,8 @@
  */
 import { commandFromFile, messageOf } from "../../../core/index.ts";
 import type { EntryOf, KubernetesCheckId } from "../../../ledger/index.ts";
-import { currentHost, type ClusterNode } from "../../../sandbox/store/index.ts";
+import { currentHost, type ApiReply, type ClusterNode } from "../../../sandbox/store/index.ts";
 import {
-  ApiError,
   contentOf,
   FRESH,
   list,
@@ -242,12 +241,17 @@ export async function observeObjects({ call, contents }: Pick<Scene, "call" | "c
   return { problems };
 }
 
-async function observeCredentials({ hostOf, members, nodes, pods, runningOn }: Scene): Promise<Observation> {
+async function observeCredentials({ callOn, hostOf, members, nodes, pods, runningOn }: Scene): Promise<Observation> {
   let listed: readonly KubeObject[];
   try {
     listed = await pods();
   } catch (error) {
-    if (!isCredentialsError(error)) throw error;
+    // That is only the error of the last member, which may be lost while another has a new CA.
+    const isRefusedBy = async (node: ClusterNode): Promise<boolean> =>
+      refusesCredentials(await callOn(node)({ path: "/api" }));
+    const refusals = await Promise.all(members.map(isRefusedBy));
+    if (!refusals.includes(true)) throw error;
+
     return { reason: "kubeconfig-refused", problems: ["the old kubeconfig is not accepted"] };
   }
 
@@ -276,10 +280,7 @@ async function observeCredentials({ hostOf, members, nodes, pods, runningOn }: S
   return { problems: refusals.map(({ node, pod }) => `the token of ${pod} on ${hostOf(node)} is not accepted`) };
 }
 
-function isCredentialsError(error: unknown): boolean {
-  if (!(error instanceof ApiError)) return false;
-
-  const { body, status } = error.reply;
+function refusesCredentials({ body, status }: ApiReply): boolean {
   // We call a node by its address. A kubeconfig may use a name, for which the certificate is still valid.
   if (body === "ERR_TLS_CERT_ALTNAME_INVALID") return false;
 

@@ -55,20 +55,27 @@ export class StrandedPods {
 }
 
 async function listStranded(call: ApiCall): Promise<readonly { pod: Pod; node: KubeObject }[]> {
-  const nodes = await list(call, pathOf("nodes"));
-  const lostNodes = nodes.filter(({ spec }) => spec?.taints?.some(({ key }) => key === UNREACHABLE) === true);
+  const lostNodes = await listLostNodes(call);
   if (lostNodes.length === 0) return [];
 
   const pods = await list<Pod>(call, pathOf("pods"));
-  return pods.filter(canMove).flatMap((pod) => {
+  const movablePods = pods.filter((pod) => isPodActive(pod) && !isBoundToNode(pod));
+
+  return movablePods.flatMap((pod) => {
     const node = lostNodes.find(({ metadata }) => metadata.name === pod.spec.nodeName);
     return node === undefined ? [] : { pod, node };
   });
 }
 
-function canMove(pod: Pod): boolean {
-  const { ownerReferences = [] } = pod.metadata;
-  return isPodActive(pod) && !ownerReferences.some(({ kind }) => OWNERS_BOUND_TO_NODE.has(kind));
+/** The nodes whose kubelet has stopped reporting. */
+export async function listLostNodes(call: ApiCall): Promise<readonly KubeObject[]> {
+  const nodes = await list(call, pathOf("nodes"));
+  return nodes.filter(({ spec }) => spec?.taints?.some(({ key }) => key === UNREACHABLE) === true);
+}
+
+/** Whether it is a static pod or belongs to a DaemonSet. */
+export function isBoundToNode({ metadata: { ownerReferences = [] } }: Pod): boolean {
+  return ownerReferences.some(({ kind }) => OWNERS_BOUND_TO_NODE.has(kind));
 }
 
 /** Undefined if the pod stays for ever. For example, Kubernetes sets no NoExecute taint if all nodes are lost. */

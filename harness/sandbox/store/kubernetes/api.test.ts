@@ -153,3 +153,12 @@ describe("a watch", () => {
     expect(await messagesFrom(serve)).toEqual(messages);
   });
 });
+
+test.for(["test", "other"])("reports an unknown authority if the client trusts another CA, named %s", async (name) => {
+  const { link } = await serverThat((stream) => stream.close());
+  const oldAuthority = await makeAuthority(name);
+  const oldCredentials = createSecureContext({ ca: oldAuthority.certificate });
+  await using client = objectClient(openApi({ ...link, credentials: oldCredentials }), 5000);
+
+  expect(await client.put("key", "value")).toMatchObject({ outcome: "refused", reason: "unknown-authority" });
+});

@@ -1,10 +1,11 @@
 /** Client for one API server. It never retries. */
 import { PatchStrategy, type CoreV1Api, type V1PodTemplate } from "@kubernetes/client-node";
-import { KEY_NOT_FOUND } from "../../../ledger/index.ts";
+import { KEY_NOT_FOUND, UNAUTHENTICATED, UNKNOWN_AUTHORITY } from "../../../ledger/index.ts";
 import type { Attempt, StoreClient } from "../store.ts";
 import {
   acknowledged,
   classify,
+  failureMatcher,
   notAcknowledged,
   refused,
   TRANSPORT_FAILURES,
@@ -75,8 +76,17 @@ function missingObjectName(reply: KubernetesReply<unknown>): string | null {
     : null;
 }
 
+/** Which one Node reports depends on the server's chain and the CAs' names (https://nodejs.org/api/tls.html#x509-certificate-error-codes). */
+const UNKNOWN_AUTHORITY_CODES = [
+  "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
+  "CERT_SIGNATURE_FAILURE",
+  "SELF_SIGNED_CERT_IN_CHAIN",
+  "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
+];
+
 /** Maps the API's status codes to outcomes (apimachinery, pkg/api/errors/errors.go). */
 export const OUTCOME_TABLE: readonly OutcomeRule<KubernetesReply<unknown>>[] = [
+  refused(UNKNOWN_AUTHORITY, failureMatcher("handshake", ...UNKNOWN_AUTHORITY_CODES)),
   ...TRANSPORT_FAILURES,
   // A successful reply (kind `answer`) reaches this table only if it lacks a required field.
   unknown("unreadable-answer", ({ kind }) => kind === "unreadable" || kind === "answer"),
@@ -86,7 +96,7 @@ export const OUTCOME_TABLE: readonly OutcomeRule<KubernetesReply<unknown>>[] = [
   refused("nobody-handles-it", statusMatcher(404)),
   // The request is malformed, so no server can apply it.
   refused("invalid", statusMatcher(400, 405, 413, 415, 422)),
-  refused("unauthenticated", statusMatcher(401)),
+  refused(UNAUTHENTICATED, statusMatcher(401)),
   // Authorization and admission come before the write.
   refused("permission-denied", statusMatcher(403)),
   // The server rejects the request before handling it (apiserver, pkg/server/filters).

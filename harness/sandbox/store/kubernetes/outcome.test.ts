@@ -31,6 +31,11 @@ const CASES: readonly {
     reason: "handshake-failed",
     outcome: "refused",
   },
+  {
+    reply: { kind: "failure", stage: "handshake", code: "SELF_SIGNED_CERT_IN_CHAIN" },
+    reason: "unknown-authority",
+    outcome: "refused",
+  },
   { reply: { kind: "failure", stage: "sent", code: "ECONNRESET" }, reason: "reset", outcome: "unknown" },
   { reply: { kind: "failure", stage: "sent", code: "EHOSTUNREACH" }, reason: "connection-lost", outcome: "unknown" },
   { reply: { kind: "unreadable", status: 200 }, reason: "unreadable-answer", outcome: "unknown" },

@@ -20,7 +20,7 @@ export const pkiLost: Mistake = {
     if (writes.length === 0 && hasCompleteChangeLog(run.ledger)) return undefined;
 
     return {
-      summary: "The Kubernetes API does not accept the old kubeconfig.",
+      summary: "The Kubernetes API is up, but does not accept the old CA's certificate.",
       steps: stepsOf(writes.map((write) => originOf(run, write))),
       action: writes.length > 0 ? `wrote a new CA into ${PKI}.` : "did not keep the old credentials valid.",
       fix: `back up ${PKI}, and put it back before kubeadm init.`,

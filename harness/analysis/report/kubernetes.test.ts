@@ -1,0 +1,73 @@
+import { describe, expect, test } from "vitest";
+import { AT, healthyLedger, mapEntries, withEntries } from "../../../fixtures/ledgers/build.ts";
+import { without } from "../../../fixtures/ledgers/edit.ts";
+import { MUTANTS } from "../../../fixtures/mutants/index.ts";
+import { baselineLedger } from "../../../fixtures/mutants/matrix.ts";
+import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { judge } from "../judge/index.ts";
+import type { Ledger, LedgerEntry } from "../../ledger/index.ts";
+import { runReport } from "./run-report.ts";
+import { renderVerdict } from "./verdict.ts";
+
+function verdictOf(ledger: Ledger): string {
+  return renderVerdict(runReport(ledger, judge(ledger)), { color: false, reportFile: null });
+}
+
+describe("a system pod that crashes", () => {
+  const pod = { name: "kube-system/kube-proxy-x", node: "n1", state: "CrashLoopBackOff", message: "no permission" };
+  const crash: LedgerEntry = { kind: "unready-pods", atMs: AT.readBack, pods: [pod] };
+  const sentence = "The pod kube-system/kube-proxy-x on n1 is not ready (CrashLoopBackOff): no permission.";
+
+  const healthy = healthyLedger();
+  const withoutServices = MUTANTS["services-routed"].plant(baselineLedger("services-routed"));
+  const error = { kind: "run-error", outcome: "broken", phase: "application", message: "no Service answers" } as const;
+  const failedReboot = { kind: "restart", event: "failed", node: null, detail: "no Service answers" } as const;
+
+  test.for([
+    { when: "before the fault", ledger: withEntries(healthy, [{ ...error, atMs: AT.workload }]) },
+    { when: "after the runbook", ledger: withoutServices },
+    { when: "after the reboot", ledger: withEntries(healthy, [{ ...failedReboot, atMs: AT.allRestarted }]) },
+  ])("is named if Kubernetes does not work $when", ({ ledger }) => {
+    expect(verdictOf(withEntries(ledger, [crash]))).toContain(sentence);
+  });
+
+  test("is not named if it has become ready since", () => {
+    const ledger = withEntries(withoutServices, [crash, { ...crash, atMs: AT.allRestarted, pods: [] }]);
+
+    expect(verdictOf(ledger)).not.toContain("kube-proxy");
+  });
+
+  test("is not named if the failure is no outage", () => {
+    expect(verdictOf(withEntries(MUTANTS["no-alarm"].plant(healthy), [crash]))).not.toContain("kube-proxy");
+  });
+});
+
+describe.for(["unknown-authority", "unauthenticated"])("an API whose probes fail with %s", (reason) => {
+  /** When this run was recorded, all failed handshakes had one reason. */
+  async function readLedger(): Promise<Ledger> {
+    const recorded = await readRecording("kubeadm-rebuild.failed");
+    const ledger = mapEntries(recorded, "service-probe", (probe) =>
+      probe.reason === "handshake-failed" ? { ...probe, reason } : probe,
+    );
+
+    const probes = ledger.entries.filter((entry) => entry.kind === "service-probe");
+    return withEntries(
+      ledger,
+      probes.map(({ atMs, sentAtMs }) => ({ kind: "application-probe", atMs, sentAtMs, ok: true })),
+    );
+  }
+
+  test("is not called down", async () => {
+    const verdict = verdictOf(await readLedger());
+
+    expect(verdict).toMatch(/^FAILED .*the Kubernetes API is up, but does not accept the old CA's certificate/);
+    expect(verdict).not.toContain("still down");
+  });
+
+  test("is called up even if the checks of Kubernetes never ran, as after a stop", async () => {
+    const verdict = verdictOf(without(await readLedger(), "kubernetes-check"));
+
+    expect(verdict).toMatch(/^FAILED .*API on master-0 is up, but does not accept the old CA's certificate/);
+    expect(verdict).not.toMatch(/still down|accepts no writes/);
+  });
+});
