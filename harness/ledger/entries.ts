@@ -457,6 +457,8 @@ export const ENTRY_SCHEMAS = {
     /** The pods that were still assigned to an unreachable node when the checks of Kubernetes ended. */
     "stranded-pods": {
       pods: z.array(z.strictObject({ name: text, node: text, isEvictionDue: z.boolean() })),
+      /** The pods that were on such a node earlier in the wait, and have left it since. */
+      earlierPods: z.array(z.strictObject({ name: text, node: text })).exactOptional(),
       /** Set if Drillbook did not wait for their eviction, because the cluster could not recover anyway. */
       hopelessBecause: z.literal("too-few-members").exactOptional(),
     },

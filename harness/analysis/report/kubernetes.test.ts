@@ -42,6 +42,15 @@ describe("a system pod that crashes", () => {
   });
 });
 
+test("names the pods that were on a lost node during a recovery that passed", () => {
+  const earlierPods = [{ name: "kube-system/coredns-x", node: "n2" }];
+  const entry: LedgerEntry = { kind: "stranded-pods", atMs: AT.readBack, pods: [], earlierPods };
+
+  const verdict = verdictOf(withEntries(baselineLedger("services-routed"), [entry]));
+
+  expect(verdict).toMatch(/^PASSED[^]*the unreachable node n2 still had kube-system\/coredns-x\. .*delete its Node/);
+});
+
 describe.for(["unknown-authority", "unauthenticated"])("an API whose probes fail with %s", (reason) => {
   /** When this run was recorded, all failed handshakes had one reason. */
   async function readLedger(): Promise<Ledger> {

@@ -126,6 +126,18 @@ function withStrandedPods(result: CheckResult, { all, hostOf }: Evidence): Check
   return { ...result, summary: sentences.join(" ") };
 }
 
+/** Such pods can explain minutes of a recovery that has succeeded. */
+function withEarlierStrandedPods(result: CheckResult, { all, hostOf }: Evidence): CheckResult {
+  const pods = all("stranded-pods").at(-1)?.earlierPods ?? [];
+  if (pods.length === 0) return result;
+
+  const sentences = [...Map.groupBy(pods, (pod) => pod.node)].map(([node, podsOfNode]) => {
+    const names = listOf(podsOfNode.map(({ name }) => name));
+    return `After the runbook, the unreachable node ${hostOf(node)} still had ${names}.`;
+  });
+  return { ...result, allowed: [...sentences, EVICTION_IS_DUE].join(" ") };
+}
+
 function parametersOf(withinMs: number | undefined): { readonly withinMs: number } | null {
   return withinMs === undefined ? null : { withinMs };
 }
@@ -151,7 +163,8 @@ function kubernetesCheck(
         if (last.atMs >= oldRevisionPassedAtMs(ledger)) return inconclusive(HELD_TOO_LATE);
 
         const ofShop = id === "services-routed" ? judgeShop(evidence, withinMs) : undefined;
-        return ofShop ?? heldResult(evidence, fields.proves, last.staleNodes);
+        const result = ofShop ?? heldResult(evidence, fields.proves, last.staleNodes);
+        return id === "services-routed" ? withEarlierStrandedPods(result, evidence) : result;
       }
 
       const isApiBack = timeline.steadyAgainSinceMs !== null;

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { chooseSample, contentOf, type KubeObject } from "./application.ts";
+import { systemClock } from "../../../core/index.ts";
+import { chooseSample, contentOf, untilAnswered, type KubeObject } from "./application.ts";
 
 function digestWith(podMetadata: object): string {
   const metadata = { name: "shop", namespace: "shop", uid: "1", resourceVersion: "1" };
@@ -45,4 +46,15 @@ test.for([
   const sample = await chooseSample(async () => ({ status, body: {} }));
 
   expect(sample).toMatchObject({ shop: { namespace }, retired: { namespace }, later: { namespace } });
+});
+
+test.for([
+  { title: "repeats a request until the API server answers", withinMs: 60_000, status: 409 },
+  { title: "gives up on a request that has no answer in time", withinMs: 0, status: null },
+])("$title", async ({ status, withinMs }) => {
+  const statuses = [null, 409, 200];
+  const call = async () => ({ status: statuses.shift() ?? null, body: "" });
+  const run = { clock: systemClock(), signal: new AbortController().signal };
+
+  expect(await untilAnswered(call, run, withinMs)({ path: "/api" })).toMatchObject({ status });
 });

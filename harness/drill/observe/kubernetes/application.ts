@@ -1,6 +1,6 @@
 /** The applications of a drill on Kubernetes, and the calls that manage them. */
 import { randomBytes } from "node:crypto";
-import { DrillError } from "../../../core/index.ts";
+import { DrillError, waitUntil, type RunContext } from "../../../core/index.ts";
 import { GENERATED_LABEL } from "../../../sandbox/cluster/index.ts";
 import { hashValue, type ApiReply, type ApiRequest } from "../../../sandbox/store/index.ts";
 
@@ -73,6 +73,8 @@ const PASSWORD_START = "drillbook-password";
 export const SECRET_PATTERNS = [Buffer.from(PASSWORD_START).toString("base64"), `${PASSWORD_START}[0-9a-f]`];
 
 /** The resources outside the core group. */
+const RETRY_PAUSE_MS = 500;
+
 const API_GROUPS: Readonly<Record<string, string>> = {
   deployments: "apis/apps",
   daemonsets: "apis/apps",
@@ -128,6 +130,20 @@ export function firstToAnswer<Node>(
     for (const node of nodes) {
       if (reply.status === null || reply.status >= 500) reply = await callOn(node, request);
     }
+    return reply;
+  };
+}
+
+/** Repeats a request that a slow API server has not answered. Use it only for requests that may take effect twice. */
+export function untilAnswered(call: ApiCall, run: Pick<RunContext, "clock" | "signal">, withinMs: number): ApiCall {
+  return async (request) => {
+    let reply: ApiReply = { status: null, body: "it was not sent" };
+    const isAnswered = async (): Promise<boolean> => {
+      reply = await call(request);
+      return reply.status !== null;
+    };
+
+    await waitUntil(run, withinMs, isAnswered, RETRY_PAUSE_MS);
     return reply;
   };
 }

@@ -35,6 +35,16 @@ test("names a pod on a lost node, and waits until the RTO while its eviction is 
   expect(stranded.waitUntilMs).toBe(300_000);
 });
 
+test("remembers a pod that has left the lost node", async () => {
+  const stranded = new StrandedPods(WITHIN_MS, 300_000);
+
+  await stranded.poll(apiWith(), 0);
+  expect(stranded.earlierPods).toEqual([]);
+
+  await stranded.poll(apiWith({ nodeName: "master-0" }), 1000);
+  expect(stranded.earlierPods).toEqual([{ name: "kube-system/coredns", node: "master-1" }]);
+});
+
 test.for([
   { condition: "runs on a healthy node", api: { nodeName: "master-0" }, namedCount: 0 },
   { condition: "belongs to a DaemonSet", api: { kind: "DaemonSet" }, namedCount: 0 },

@@ -19,6 +19,8 @@ export class StrandedPods {
   readonly #rtoEndMs: number;
   /** The latest time at which each pod should be evicted, by its uid. */
   readonly #evictionsAtMs = new Map<string, number>();
+  /** The node of each pod that any poll has found, by the pod's name. */
+  readonly #nodesByPod = new Map<string, string>();
   #lastDueAtMs = -Infinity;
 
   /** @param withinMs how long the replacement of an evicted pod may take to work. */
@@ -32,6 +34,12 @@ export class StrandedPods {
     return Math.min(this.#lastDueAtMs + this.#withinMs, this.#rtoEndMs);
   }
 
+  /** Those that an earlier poll has found, but the last one has not. */
+  get earlierPods(): readonly { readonly name: string; readonly node: string }[] {
+    const allPods = [...this.#nodesByPod].map(([name, node]) => ({ name, node }));
+    return allPods.filter(({ name }) => this.pods.every((pod) => pod.name !== name));
+  }
+
   async poll(call: ApiCall, nowMs: number): Promise<void> {
     const stranded = await listStranded(call).catch(() => []);
 
@@ -40,6 +48,7 @@ export class StrandedPods {
       node: node.metadata.name,
       isEvictionDue: this.#isDue(pod, node, nowMs),
     }));
+    for (const { name, node } of this.pods) this.#nodesByPod.set(name, node);
     if (this.pods.some(({ isEvictionDue }) => isEvictionDue)) this.#lastDueAtMs = nowMs;
   }
 

@@ -24,6 +24,7 @@ import {
   remove,
   SCALED,
   send,
+  untilAnswered,
   type App,
   type ApiCall,
   type PodSettings,
@@ -40,6 +41,8 @@ const SHOP_DOWN_AFTER_MS = 3000;
 interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "firstRenewals" | "ignoresDns" | "sample"> {
   readonly ctx: ObserverContext;
   readonly first: ClusterNode;
+  /** For the requests before the fault, whose time is not measured. */
+  readonly setupCall: ApiCall;
   readonly podSettings: PodSettings;
 }
 
@@ -136,15 +139,25 @@ export async function createApplication(ctx: ObserverContext): Promise<Setup | u
     (node: ClusterNode): ApiCall =>
     async (request) =>
       callApi(node.name, request);
-  const call = callOn(first);
+  const call = untilAnswered(callOn(first), ctx.run, ctx.settings.kubernetesWithinMs);
   const image = await first.run("containerd config dump | grep -om1 '[-a-z0-9./]*/pause:[0-9.]*'");
   const podSettings = { image: image.trim(), runsOnControlPlane: workers.length === 0 };
 
   const sample = await chooseSample(call);
-  const setup = { ctx, first, podSettings, sample, callOn, addresses: new Map(), firstRenewals: new Map() };
+  const setup = {
+    ctx,
+    first,
+    podSettings,
+    sample,
+    callOn,
+    setupCall: call,
+    addresses: new Map(),
+    firstRenewals: new Map(),
+  };
   if (ctx.spec.replacesCluster) return { ...setup, contents: new Map() };
 
-  await createNamespace(call, sample.shop.namespace);
+  // A second attempt would find the namespace, and take it for the user's.
+  await createNamespace(callOn(first), sample.shop.namespace);
   await create(call, sample.shop, 1, podSettings);
   await create(call, sample.retired, 1, podSettings);
   await create(call, SCALED, 0, podSettings);
@@ -154,11 +167,11 @@ export async function createApplication(ctx: ObserverContext): Promise<Setup | u
 
 /** Ages the backup, then creates one application and deletes another. */
 async function outliveBackup(setup: Setup): Promise<void> {
-  const { callOn, ctx, first, podSettings, sample } = setup;
+  const { ctx, first, podSettings, sample, setupCall } = setup;
 
   await ageBackup(ctx, first, revisionsAfterRestore(ctx));
-  await create(callOn(first), sample.later, 1, podSettings);
-  await remove(callOn(first), sample.retired);
+  await create(setupCall, sample.later, 1, podSettings);
+  await remove(setupCall, sample.retired);
   await awaitServing(setup, [sample.shop, sample.later], ["services-routed", "pods-match-api"]);
 }
 
@@ -171,8 +184,8 @@ async function observeAfterReboot(setup: Setup, app: App): Promise<ServiceState>
 
 /** Waits until the application serves, and starts its client. */
 async function openShop(setup: Setup): Promise<ShopClient> {
-  const { callOn, ctx, first, sample } = setup;
-  const urls = await findShop(setup, callOn(first));
+  const { ctx, sample, setupCall } = setup;
+  const urls = await findShop(setup, setupCall);
 
   // This wait comes first, because it costs the starting nodes less CPU than the checks do.
   const isServed = await waitUntil(ctx.run, ctx.settings.kubernetesWithinMs, async () => isShopServed(urls), PAUSE_MS);
@@ -304,9 +317,10 @@ async function observeUntilAllHold(
     if (isLastTry) break;
   }
 
-  const entry = { kind: "stranded-pods", atMs: run.clock.nowMs(), pods: stranded.pods } as const;
+  const { earlierPods, pods } = stranded;
+  const entry = { kind: "stranded-pods", atMs: run.clock.nowMs(), pods, earlierPods } as const;
   if (skipsEviction) ledger.record({ ...entry, hopelessBecause: "too-few-members" });
-  else if (stranded.pods.length > 0) ledger.record(entry);
+  else if (pods.length + earlierPods.length > 0) ledger.record(entry);
 
   const problems = isShopDown() ? [...pending, "the sample application (shop) does not answer"] : [...pending];
   return { holds: problems.length === 0, problems };
