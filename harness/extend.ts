@@ -5,7 +5,7 @@ export {
   commandFromFile,
   definePlatform,
   findService,
-  inspectManifest,
+  manifestImages,
   kubeconfig,
   loadSite,
   makeAuthority,

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { parseInput, type OptionSchemas } from "./core/index.ts";
 
-export { definePlatform, inspectManifest } from "./sandbox/cluster/index.ts";
+export { definePlatform, manifestImages } from "./sandbox/cluster/index.ts";
 export type {
   Access,
   HelmChart,

@@ -126,7 +126,7 @@ export function findRefusalAwaitedByStep(evidence: Evidence, step: StepEntry): I
 function refusedImage({ image, name }: WaitingPod): Interference {
   return refusal(
     `The pod ${name} waited for ${image}, which the drill's nodes cannot pull.`,
-    "Check the name, list it in kind({ images }), and do not let the pod pull it at every start.",
+    "Check the name, and list it in kind({ images }).",
   );
 }
 

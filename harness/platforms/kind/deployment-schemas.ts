@@ -2,20 +2,21 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { inspectManifest } from "../../platform-api.ts";
+import { manifestImages } from "../../platform-api.ts";
 
 const NAME = z.string().regex(/^[a-z\d](?:[a-z\d-]*[a-z\d])?$/, "expected a name such as orders, in lower case.");
 
-/** The schema of a manifest's path. It rejects a file whose pods would not start from loaded images. */
+/** The schema of a manifest's path. It rejects a file that is not valid YAML. */
 export const MANIFEST_SCHEMA: z.ZodString = z.string().superRefine((file, context) => {
   if (statSync(file).isDirectory()) {
     context.addIssue("is a directory. List its files, or use the option charts for a Helm chart.");
     return;
   }
 
-  const { problems } = inspectManifest(readFileSync(file, "utf8"));
-  for (const problem of problems) {
-    context.addIssue(problem);
+  try {
+    manifestImages(readFileSync(file, "utf8"));
+  } catch (error) {
+    context.addIssue(String(error));
   }
 });
 

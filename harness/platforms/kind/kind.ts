@@ -5,7 +5,7 @@ import { z } from "zod";
 import {
   definePlatform,
   DrillError,
-  inspectManifest,
+  manifestImages,
   loadSite,
   parseOptions,
   type HelmChart,
@@ -39,13 +39,13 @@ export interface KindOptions {
   readonly version?: string;
   /** Encrypts Secrets in etcd, with the key in /etc/kubernetes/enc/enc.yaml on each control plane. Default: false. */
   readonly encryptSecrets?: boolean;
-  /** Files for `kubectl apply` before the drill, relative to the calling file. */
+  /** Files for `kubectl apply --server-side` before the drill, in this order, and relative to the calling file. */
   readonly manifests?: readonly string[];
   /** Helm charts to install before the drill, in this order and after `manifests`. Default: none. */
   readonly charts?: readonly HelmChart[];
   /**
-   * Images that the host pulls and loads into every node, in addition to those in `manifests` and `charts`. Use
-   * tags, not digests. Default: none.
+   * Images that the host pulls and loads into every node, in addition to those in `manifests` and `charts`.
+   * Default: none.
    */
   readonly images?: readonly string[];
   /** The volume type of the default StorageClass. Velero's file system backup skips `hostPath`. Default: `hostPath`. */
@@ -89,7 +89,6 @@ export function kind(options: KindOptions = {}): Platform {
 
   if (charts.length > 0) refuseHelmStub(site);
   const manifestTexts = manifests.map((file) => readFileSync(file, "utf8"));
-  const manifestImages = manifestTexts.flatMap((text) => inspectManifest(text).images);
 
   const { etcd, etcdctl = etcd } = site.versions;
   // The flags are checked against an etcd of the tools' version, and the site's need not be the members'.
@@ -114,7 +113,7 @@ export function kind(options: KindOptions = {}): Platform {
       config: { kubeadmConfigPatches: [JSON.stringify(controlPlane.patch)] },
       version: parsed.version ?? minorVersionOf(site),
       workers,
-      podImages: [...new Set([...images, ...manifestImages])],
+      podImages: [...new Set([...images, ...manifestTexts.flatMap(manifestImages)])],
       charts,
       volumeType,
       files: controlPlane.files,
@@ -132,11 +131,25 @@ export function kind(options: KindOptions = {}): Platform {
     install: async (node) => installHost(node, site),
     setup: async (context) => {
       await context.workstation.export(site.variables);
-      for (const text of manifestTexts) await context.kubectl(["apply", "--filename=-"], text);
+      for (const text of manifestTexts) await applyManifest(text, context);
       return issueAccess(context.node(members[0] ?? ""));
     },
     inventory,
   });
+}
+
+/** Client-side apply would copy each object into an annotation, for which an operator's CRDs can be too large. */
+async function applyManifest(text: string, { kubectl }: SetupContext): Promise<void> {
+  const applied = await kubectl(["apply", "--server-side", "--force-conflicts", "--output=name", "--filename=-"], text);
+
+  // The next manifest may have objects of these kinds.
+  const definitions = applied.split("\n").filter((name) => name.startsWith("customresourcedefinition."));
+  if (definitions.length === 0) return;
+
+  // kubectl's wait for a condition fails while a new definition has none.
+  for (const state of ["jsonpath={.status.conditions[0].type}", "condition=Established"]) {
+    await kubectl(["wait", `--for=${state}`, "--timeout=2m", ...definitions]);
+  }
 }
 
 function refuseHelmStub({ stubs }: Site): void {
@@ -175,7 +188,7 @@ function parseKindOptions(input: KindOptions, file: z.ZodType<string>): Omit<Kin
     encryptSecrets: z.boolean().optional(),
     manifests: z.array(file.pipe(MANIFEST_SCHEMA)).optional(),
     charts: chartsSchema(file).optional(),
-    images: z.array(z.string().regex(/^\w[\w./:-]*$/, "expected a name and a tag, such as redis:7.4.")).optional(),
+    images: z.array(z.string().regex(/^\w[\w./:@-]*$/, "expected an image, such as redis:7.4.")).optional(),
     volumeType: z.enum(["hostPath", "local"]).optional(),
     data: z.strictObject({ gigabytes: z.number().positive() }).optional(),
     controlPlanes: z.literal([1, 3]).optional(),

@@ -15,18 +15,13 @@ test("lists each image of the option and of all containers once", () => {
   const manifest = `
 spec: { template: { spec: { initContainers: [{ image: "init:2" }], containers: [{ image: "tool:1" }] } } }
 ---
-spec: { containers: [{ image: web, imagePullPolicy: IfNotPresent }] }
+spec: { containers: [{ image: web }, { image: "db@sha256:00", imagePullPolicy: Always }] }
 ---
 data: { image: logo.png }`;
 
-  expect(podImagesOf(manifest)).toEqual(["tool:1", "init:2", "web"]);
+  expect(podImagesOf(manifest)).toEqual(["tool:1", "init:2", "web", "db@sha256:00"]);
 });
 
-test.for([
-  { container: 'image: "registry.test:5000/web"', message: "IfNotPresent" },
-  { container: 'image: "web:1", imagePullPolicy: Always', message: "IfNotPresent" },
-  { container: 'image: "web@sha256:00"', message: "by its tag" },
-  { container: "image: [", message: "at line 1" },
-])("rejects a manifest with $container", ({ container, message }) => {
-  expect(() => podImagesOf(`spec: { containers: [{ ${container} }] }`)).toThrow(message);
+test("rejects a manifest that is not valid YAML, without quoting it", () => {
+  expect(() => podImagesOf("password: [hunter2")).toThrow(/^(?!.*hunter2).*at line 1/s);
 });

@@ -30,7 +30,6 @@ test("finds the image that the values choose, and none of the chart's tests", as
 test.for([
   { mistake: "a missing value", values: "image: null", says: /pod\.yaml:2.*set an image$/ },
   { mistake: "invalid values", values: "image: [", says: /values\.yaml/ },
-  { mistake: "an image that the node would pull", values: "image: web", says: /IfNotPresent/ },
   {
     mistake: "a missing dependency",
     fields: "dependencies: [{ name: db, version: 1.0.0 }]",

@@ -1,6 +1,6 @@
 /** Renders a drill's Helm charts on the host, to find their images and their mistakes before anything starts. */
-import { badInput, exec, messageOf, redact, unique, type DrillError } from "../../core/index.ts";
-import { helmArgumentsOf, inspectManifest, type HelmChart } from "../../sandbox/cluster/index.ts";
+import { badInput, exec, messageOf, redact, unique } from "../../core/index.ts";
+import { helmArgumentsOf, manifestImages, type HelmChart } from "../../sandbox/cluster/index.ts";
 import { DEFAULT_KUBERNETES, resolvePrograms, type ResolveOptions } from "../../sandbox/programs/index.ts";
 import { shortenPath } from "../load/catalogue.ts";
 
@@ -8,7 +8,7 @@ const RENDER_TIMEOUT_MS = 60_000;
 
 /**
  * Fetches Helm only if there is a chart.
- * @throws DrillError `usage` if a chart does not render, or if its pods would not start from loaded images.
+ * @throws DrillError `usage` if a chart does not render.
  */
 export async function findChartImages(
   charts: readonly HelmChart[],
@@ -17,11 +17,7 @@ export async function findChartImages(
   const images: string[] = [];
 
   for (const chart of charts) {
-    const manifest = inspectManifest(await render(chart, options));
-    const problems = unique(manifest.problems);
-    if (problems.length > 0) throw unusableChart(chart, problems);
-
-    images.push(...manifest.images);
+    images.push(...manifestImages(await render(chart, options)));
   }
   return unique(images);
 }
@@ -47,11 +43,7 @@ async function render(chart: HelmChart, options: ResolveOptions): Promise<string
     const { stderr = "" } = error as { stderr?: string };
     // The last paragraph recommends Helm's `--debug`, which a reader would take for ours.
     const reason = stderr.replace(/^Use --debug .*/m, "").trim() || messageOf(error);
-    throw unusableChart(chart, reason.split("\n"));
+    const opening = `Fix the chart ${shortenPath(chart.path, process.cwd())} or its values; nothing was started.`;
+    throw badInput(redact([opening, ...reason.split("\n")].join("\n  ")));
   }
-}
-
-function unusableChart({ path }: HelmChart, problems: readonly string[]): DrillError {
-  const opening = `Fix the chart ${shortenPath(path, process.cwd())} or its values; nothing was started.`;
-  return badInput(redact([opening, ...problems].join("\n  ")));
 }

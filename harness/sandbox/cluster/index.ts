@@ -6,7 +6,7 @@ export { definePlatform } from "./define-platform.ts";
 export * from "./features.ts";
 export * from "./generated-objects.ts";
 export { machineOf, requireAbsolute } from "./machine-of.ts";
-export { inspectManifest } from "./manifest-images.ts";
+export { manifestImages } from "./manifest-images.ts";
 export type { ClusterStartOptions } from "./nodes.ts";
 export { commandLineOn, createShell, startCommand, type ShellCall } from "./shell.ts";
 export type * from "./platform.ts";

@@ -46,15 +46,19 @@ async function installProgram({ disk }: ClusterNode, name: string, source: strin
   }
 }
 
-/** kind's default, in which the tenth address is the DNS server's. */
+/** kind's defaults. The tenth address of the Services is the DNS server's. */
 const SERVICE_SUBNET = "10.96.0.0/16";
+const POD_SUBNET = "10.244.0.0/16";
 
-/** Lets the workstation reach the nodes by name, and the Services through the last node. */
+/** Lets the workstation reach the nodes by name, and the Services and pods through the last node. */
 export async function connectWorkstation(workstation: Machine, nodes: readonly ClusterNode[]): Promise<void> {
   const hosts = nodes.map(({ address, name }) => `${address} ${name}`);
-  const resolver = ["nameserver 10.96.0.10", "search svc.cluster.local", "options ndots:2 timeout:1"];
+  // A name such as POD.SERVICE.NAMESPACE has two dots.
+  const resolver = ["nameserver 10.96.0.10", "search svc.cluster.local", "options ndots:3 timeout:1"];
 
   await workstation.run(`echo '${hosts.join("\n")}' >>/etc/hosts`);
-  await workstation.run(`ip route add ${SERVICE_SUBNET} via ${nodes.at(-1)?.address}`);
+  for (const subnet of [SERVICE_SUBNET, POD_SUBNET]) {
+    await workstation.run(`ip route add ${subnet} via ${nodes.at(-1)?.address}`);
+  }
   await workstation.run(`echo '${resolver.join("\n")}' >/etc/resolv.conf`);
 }

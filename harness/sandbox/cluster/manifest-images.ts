@@ -3,57 +3,30 @@ import { parseAllDocuments } from "yaml";
 import { z } from "zod";
 
 const CONTAINER_LISTS = new Set(["containers", "initContainers"]);
-const CONTAINER_SCHEMA = z.object({ image: z.string(), imagePullPolicy: z.string().nullish() });
-type Container = z.infer<typeof CONTAINER_SCHEMA>;
+const CONTAINER_SCHEMA = z.object({ image: z.string() });
 
 /**
- * Lists the images of all pods and pod templates in a text of YAML or JSON, for `kind.podImages`. `problems` says why
- * the text is invalid, or why its pods would not start from loaded images.
+ * Lists the images of all pods and pod templates in a text of YAML or JSON, for `kind.podImages`.
+ * @throws SyntaxError if the text is invalid. The message quotes none of it, because it may hold a Secret.
  */
-export function inspectManifest(manifest: string): {
-  readonly images: readonly string[];
-  readonly problems: readonly string[];
-} {
-  try {
-    const containers = containersOf(manifest);
-    const problems = containers.flatMap((container) => whyPulled(container) ?? []);
-    return { images: containers.map(({ image }) => image), problems };
-  } catch (error) {
-    // The parser's further lines quote the text, which may hold a Secret.
-    return { images: [], problems: String(error).split("\n", 1) };
-  }
-}
-
-/** See https://kubernetes.io/docs/concepts/containers/images/#imagepullpolicy-defaulting. */
-function whyPulled({ image, imagePullPolicy }: Container): string | undefined {
-  if (image.includes("@")) {
-    return `${image} loses its digest when it is loaded into a node. Name it by its tag.`;
-  }
-
-  const tag = /:([^/]+)$/.exec(image)?.[1] ?? "latest";
-  const isAlwaysPulled = imagePullPolicy ? imagePullPolicy === "Always" : tag === "latest";
-  return isAlwaysPulled ? `the node would pull ${image} itself. Set imagePullPolicy: IfNotPresent.` : undefined;
-}
-
-function containersOf(manifest: string): readonly Container[] {
+export function manifestImages(manifest: string): readonly string[] {
   return parseAllDocuments(manifest, { merge: true, uniqueKeys: false }).flatMap((document) => {
     const [error] = document.errors;
-    if (error !== undefined) {
-      throw error;
-    }
-    return containersIn(document.toJS());
+    if (error !== undefined) throw new SyntaxError(error.message.split("\n")[0]);
+
+    return imagesIn(document.toJS());
   });
 }
 
-function containersIn(value: unknown): readonly Container[] {
+function imagesIn(value: unknown): readonly string[] {
   if (typeof value !== "object" || value === null) {
     return [];
   }
 
   return Object.entries(value).flatMap(([key, child]) => {
     if (CONTAINER_LISTS.has(key) && Array.isArray(child)) {
-      return child.flatMap((item) => CONTAINER_SCHEMA.safeParse(item).data ?? []);
+      return child.flatMap((item) => CONTAINER_SCHEMA.safeParse(item).data?.image ?? []);
     }
-    return containersIn(child);
+    return imagesIn(child);
   });
 }

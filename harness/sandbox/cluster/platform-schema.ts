@@ -143,7 +143,7 @@ export const PLATFORM_SCHEMA: z.ZodType = z
       .strictObject({
         config: z.looseObject({}),
         images: z.array(text),
-        podImages: z.array(text.regex(/^[^@]+$/, "a loaded image loses its digest. Name it by its tag.")),
+        podImages: z.array(text),
         charts: z.array(
           z.strictObject({ path, release: text, namespace: text.optional(), values: z.array(path).optional() }),
         ),

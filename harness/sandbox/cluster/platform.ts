@@ -122,7 +122,7 @@ export interface KindSettings {
     | undefined;
   /** The images that `startContainer` needs. Default: none. */
   readonly images?: readonly string[] | undefined;
-  /** Images for pods, by tag. The host pulls them and loads them into every node, replacements too. Default: none. */
+  /** Images for pods. The host pulls them and loads them into every node, replacements too. Default: none. */
   readonly podImages?: readonly string[] | undefined;
   /** Helm charts to install after `setup`, with absolute paths. Their images are added to `podImages`. Default: none. */
   readonly charts?: readonly HelmChart[] | undefined;

@@ -1,6 +1,6 @@
 /** Finds a running Docker engine and provides a drill's images. */
 import { hash } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError } from "../../core/index.ts";
 import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
@@ -111,7 +111,7 @@ function splitBase(image: string): { readonly name: string; readonly base: strin
 }
 
 /**
- * Adds the tag to an image name such as `drillbook/node`: the digest of its base's name and its Dockerfile.
+ * Adds the tag to an image name such as `drillbook/node`: the digest of its base's name and of its folder's files.
  * `NAME@BASE` stands for the same image on another base.
  */
 export function builtImageReference(
@@ -119,8 +119,12 @@ export function builtImageReference(
   { imagesDir }: Pick<ToolHost, "imagesDir"> = { imagesDir: IMAGES_DIR },
 ): string {
   const { base, name } = splitBase(image);
-  const dockerfile = readFileSync(join(imagesDir, name.slice(OWN_IMAGE_PREFIX.length), "Dockerfile"), "utf8");
-  return `${name}:${hash("sha256", base + dockerfile).slice(0, 12)}`;
+  const folder = join(imagesDir, name.slice(OWN_IMAGE_PREFIX.length));
+
+  const paths = globSync("**/*", { cwd: folder }).toSorted();
+  const files = paths.map((path) => join(folder, path)).filter((path) => statSync(path).isFile());
+  const contents = files.map((file) => readFileSync(file, "utf8"));
+  return `${name}:${hash("sha256", base + contents.join("")).slice(0, 12)}`;
 }
 
 /**

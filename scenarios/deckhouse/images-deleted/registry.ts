@@ -5,10 +5,6 @@ import type { SetupContext } from "drillbook/extend";
 /** The CNCF's registry server. */
 const IMAGE = "registry:2";
 
-/** Makes containerd read each registry's address from a file (containerd, docs/hosts.md). */
-const HOSTS_PATCH = `[plugins."io.containerd.grpc.v1.cri".registry]
-  config_path = "/etc/containerd/certs.d"`;
-
 /** These credentials are not secret: the registry holds public images, and only the run's network can reach it. */
 const LOGIN = "drill";
 const HTPASSWD = "drill:$2b$04$drillbookdrillbookdrieJQhAtANp/iAejoZ6/XMfvkE42hYo9wW\n";
@@ -17,7 +13,7 @@ const CONFIG_DIR = "/etc/docker/registry";
 export function withPrivateRegistry(base: Platform): Platform {
   return {
     ...base,
-    kind: { config: { ...base.kind?.config, containerdConfigPatches: [HOSTS_PATCH] }, images: [IMAGE] },
+    kind: { ...base.kind, images: [IMAGE] },
     programs: {
       ...base.programs,
       "keep-sandbox-image": { file: new URL("keep-sandbox-image.sh", import.meta.url) },

@@ -12,9 +12,4 @@ mount --bind "$folder/hosts" /etc/hosts
 [ ! -e /etc/nsswitch.conf ] || mount --bind "$folder/nsswitch.conf" /etc/nsswitch.conf
 [ ! -d /run/nscd ] || mount -t tmpfs none /run/nscd
 
-# A node that has no rule for a Service yet redirects the client to its gateway, and the kernel would remember that.
-for setting in /proc/sys/net/ipv4/conf/*/accept_redirects; do
-  echo 0 >"$setting"
-done
-
 exec "$@"

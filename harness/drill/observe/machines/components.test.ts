@@ -26,3 +26,14 @@ test("takes the last value of a field that a step has appended again", () => {
 
   expect(kubelet?.settings).toEqual({ rotateCertificates: "false" });
 });
+
+test("reports the kubelet's settings that Drillbook keeps on kind, whatever its own file says", () => {
+  const files: Readonly<Record<string, string>> = {
+    "/var/lib/kubelet/config.yaml": "failSwapOn: true\nmaxPods: 50",
+    "/kind/drillbook/kubelet.conf.d/kind.conf": "failSwapOn: false",
+  };
+
+  const [kubelet] = readComponents({ readText: (path) => files[path] ?? "[" });
+
+  expect(kubelet?.settings).toEqual({ failSwapOn: "false", maxPods: "50" });
+});

@@ -7,8 +7,11 @@ import type { Disk } from "../../../sandbox/machine/index.ts";
 
 type Component = Pick<EntryOf<"component-settings">, "component" | "path" | "settings">;
 
+/** On a node of kind, the kubelet reads this file after its own (harness/sandbox/programs/images/kind-node). */
+const KUBELET_OVERRIDES = "/kind/drillbook/kubelet.conf.d/kind.conf";
+
 const SOURCES = [
-  { component: "kubelet", path: "/var/lib/kubelet/config.yaml", read: fieldsOf },
+  { component: "kubelet", path: "/var/lib/kubelet/config.yaml", read: fieldsOfKubelet },
   ...["kube-apiserver", "kube-controller-manager", "kube-scheduler"].map((component) => ({
     component,
     path: `/etc/kubernetes/manifests/${component}.yaml`,
@@ -26,9 +29,14 @@ const LENIENT = { uniqueKeys: false };
 /** Leaves out a file that is missing or invalid. The judge notes if it was there before the fault. */
 export function readComponents(disk: Pick<Disk, "readText">): readonly Component[] {
   return SOURCES.flatMap(({ component, path, read }) => {
-    const settings = tryOr(() => read(parse(disk.readText(path), LENIENT)), undefined);
+    const settings = tryOr(() => read(parse(disk.readText(path), LENIENT), disk), undefined);
     return settings === undefined ? [] : { component, path, settings: Object.fromEntries(settings) };
   });
+}
+
+function fieldsOfKubelet(config: unknown, disk: Pick<Disk, "readText">): ReadonlyMap<string, string> {
+  const overrides: unknown = tryOr(() => parse(disk.readText(KUBELET_OVERRIDES)), {});
+  return new Map([...fieldsOf(config), ...fieldsOf(overrides)]);
 }
 
 function flagsOfPod(manifest: unknown): ReadonlyMap<string, string> {

@@ -9,6 +9,8 @@ export interface KindContainer {
   /** The host name. */
   readonly name: string;
   readonly address: string;
+  /** A further name in Docker's DNS. */
+  readonly alias?: string | undefined;
 }
 
 interface WrapperOptions {
@@ -35,11 +37,13 @@ export async function installDockerWrapper(folder: string, options: WrapperOptio
   const imageLines = Object.entries(options.images).map(([image, replacement]) => `${image} ${replacement}\n`);
   await writeFile(join(folder, "images"), imageLines.join(""));
 
-  for (const { address, container, name } of options.containers) {
+  for (const { address, alias, container, name } of options.containers) {
     // Docker adds a container's own name. With a second line for it, `hostname -i` would print the address twice.
     const otherHosts = options.hosts.filter((host) => host.name !== name);
     const hostFlags = otherHosts.map((host) => `--add-host=${host.name}:${host.address}`);
     const flags = ["--hostname", name, "--ip", address, ...hostFlags];
+    if (alias !== undefined) flags.push(`--network-alias=${alias}`);
+
     await writeFile(join(folder, `flags.${container}`), flags.join("\n"));
   }
 

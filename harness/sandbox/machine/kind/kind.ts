@@ -14,6 +14,7 @@ import { builtImageReference, kindNodeImage, LOAD_BALANCER_IMAGE, PROXY_VARIABLE
 import { makeRunNetwork } from "../containers/run-network.ts";
 import { awaitBoot } from "./await-boot.ts";
 import { awaitDockerCalls, installDockerWrapper, recordedArguments, type KindContainer } from "./docker-wrapper.ts";
+import { disablePanicMode } from "./load-balancer.ts";
 import { loadImages, localImageName } from "./load-images.ts";
 
 /** The timeout for creating one control plane node, which takes one to two minutes on two cores. */
@@ -56,6 +57,8 @@ export interface KindNode {
   readonly name: string;
   /** The IP address at which the host reaches the node. */
   readonly address: string;
+  /** A further name in Docker's DNS. */
+  readonly alias?: string | undefined;
   /** The id of the node's Docker container. It appears in the cgroup path of every process on the node. */
   containerId: string;
   /** The host PID of the node's systemd. It must be updated whenever the container restarts. */
@@ -95,6 +98,10 @@ interface Setup extends KindClusterOptions {
 
 const FIRST_ADDRESS_BY_ROLE = { "control-plane": 11, worker: 21 };
 const LOAD_BALANCER_ADDRESS = 100;
+const API_PORT = 6443;
+
+/** The name of a single control plane in Docker's DNS. kubeadm puts it into every certificate of an API server. */
+const API_ALIAS = "kubernetes";
 
 interface PlannedNode extends KindContainer {
   readonly role: keyof typeof FIRST_ADDRESS_BY_ROLE;
@@ -104,12 +111,12 @@ interface PlannedNode extends KindContainer {
 export async function createKindCluster(options: KindClusterOptions): Promise<KindCluster> {
   const { controlPlanes = ["master-0"], files = {}, hosts = [], run, workers = [] } = options;
   const setup = await prepareSetup(options);
-  const { clusterName, engine, folder, kubeconfig, network } = setup;
+  const { engine, folder, kubeconfig, network } = setup;
 
   const plannedNodes = [...planNodes(setup, "control-plane", controlPlanes), ...planNodes(setup, "worker", workers)];
   const loadBalancer = {
     name: "api",
-    container: `${clusterName}-external-load-balancer`,
+    container: loadBalancerContainerOf(setup),
     address: network.address(LOAD_BALANCER_ADDRESS),
   };
   await installDockerWrapper(folder, {
@@ -128,7 +135,7 @@ export async function createKindCluster(options: KindClusterOptions): Promise<Ki
   if (firstNode === undefined) throw new RangeError("a cluster needs a control plane");
 
   const createAgain = async (): Promise<void> => {
-    if (controlPlanes.length > 1) await runDocker(engine, ["rm", "--force", "--volumes", loadBalancer.container]);
+    if (hasLoadBalancer(setup)) await runDocker(engine, ["rm", "--force", "--volumes", loadBalancer.container]);
     // kind would merge the new cluster into the old file.
     await rm(kubeconfig);
 
@@ -136,7 +143,7 @@ export async function createKindCluster(options: KindClusterOptions): Promise<Ki
     for (const node of nodes) Object.assign(node, await inspectContainer(engine, node.container));
   };
 
-  const apiHost = controlPlanes.length === 1 ? firstNode : loadBalancer;
+  const apiHost = hasLoadBalancer(setup) ? loadBalancer : firstNode;
   return {
     ...firstNode,
     nodes,
@@ -144,7 +151,7 @@ export async function createKindCluster(options: KindClusterOptions): Promise<Ki
     network,
     kubeconfig,
     kubectl: async (args, input = "") => runTool(setup, "kubectl", args, { input, timeout: KUBECTL_TIMEOUT_MS }),
-    server: `https://${apiHost.address}:6443`,
+    server: `https://${apiHost.address}:${API_PORT}`,
     loadBalancerAddress: apiHost === loadBalancer ? loadBalancer.address : undefined,
     createAgain,
   };
@@ -166,16 +173,23 @@ async function prepareSetup(options: KindClusterOptions): Promise<Setup> {
   return { ...options, engine, network, clusterName, folder, kubeconfig: join(folder, "kubeconfig") };
 }
 
-function planNodes(
-  { clusterName, network }: Setup,
-  role: PlannedNode["role"],
-  names: readonly string[],
-): PlannedNode[] {
+function hasLoadBalancer({ controlPlanes = [] }: Setup): boolean {
+  return controlPlanes.length > 1;
+}
+
+function loadBalancerContainerOf({ clusterName }: Setup): string {
+  return `${clusterName}-external-load-balancer`;
+}
+
+function planNodes(setup: Setup, role: PlannedNode["role"], names: readonly string[]): PlannedNode[] {
+  const { clusterName, network } = setup;
+
   return names.map((name, index) => ({
     role,
     name,
     container: `${clusterName}-${role}${index === 0 ? "" : index + 1}`,
     address: network.address(FIRST_ADDRESS_BY_ROLE[role] + index),
+    alias: role === "control-plane" && !hasLoadBalancer(setup) ? API_ALIAS : undefined,
   }));
 }
 
@@ -201,6 +215,8 @@ async function createNodes(setup: Setup, plannedNodes: readonly PlannedNode[]): 
   // If kind has failed, its error also explains that of the import.
   await creation;
   await imported;
+
+  if (hasLoadBalancer(setup)) await disablePanicMode(setup.engine, loadBalancerContainerOf(setup));
 
   const { volumeType } = setup;
   if (volumeType === undefined) return;
@@ -233,14 +249,22 @@ async function importPodImages(setup: Setup, nodes: readonly PlannedNode[], sign
   });
 }
 
-/** Adds the load balancer's address to the API servers' certificates. kind lists only its container's name there. */
-function configOf({ config = {}, controlPlanes = [], network }: Setup): object {
-  if (controlPlanes.length < 2) return config;
+/**
+ * kind would let all nodes call the API under the name of a container. No user's runbook knows that name, so a new
+ * certificate would lack it.
+ */
+function configOf(setup: Setup): object {
+  const { config = {}, network } = setup;
+  const host = hasLoadBalancer(setup) ? network.address(LOAD_BALANCER_ADDRESS) : API_ALIAS;
+  const endpoint = `${host}:${API_PORT}`;
 
-  const operation = { op: "add", path: "/apiServer/certSANs/-", value: network.address(LOAD_BALANCER_ADDRESS) };
-  const patch = { kind: "ClusterConfiguration", patch: JSON.stringify([operation]) };
-  const { kubeadmConfigPatchesJSON6902: patches = [] } = config as { kubeadmConfigPatchesJSON6902?: object[] };
-  return { ...config, kubeadmConfigPatchesJSON6902: [...patches, patch] };
+  const endpointPatches = [
+    { kind: "ClusterConfiguration", controlPlaneEndpoint: endpoint },
+    { kind: "JoinConfiguration", discovery: { bootstrapToken: { apiServerEndpoint: endpoint } } },
+  ].map((patch) => JSON.stringify(patch));
+
+  const { kubeadmConfigPatches: patches = [] } = config as { kubeadmConfigPatches?: string[] };
+  return { ...config, kubeadmConfigPatches: [...endpointPatches, ...patches] };
 }
 
 async function runTool(
@@ -275,7 +299,8 @@ async function runTool(
   }
 }
 
-async function openNode(setup: Setup, { address, container, name }: KindContainer): Promise<KindNode & KindContainer> {
+async function openNode(setup: Setup, planned: KindContainer): Promise<KindNode & KindContainer> {
+  const { container } = planned;
   const { engine, folder, podImages = [], run } = setup;
 
   const recreate = async (): Promise<void> => {
@@ -286,7 +311,7 @@ async function openNode(setup: Setup, { address, container, name }: KindContaine
     await loadImages(engine, container, podImages, run.signal);
   };
 
-  const node = { name, address, container, recreate, ...(await inspectContainer(engine, container)) };
+  const node = { ...planned, recreate, ...(await inspectContainer(engine, container)) };
   return node;
 }
 

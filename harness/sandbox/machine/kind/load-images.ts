@@ -11,12 +11,21 @@ export async function localImageName(engine: EngineAddress, image: string): Prom
   return (await findImage({ ...engine, machine: localHost() }, image)) ?? image;
 }
 
-/** containerd knows no short names: `redis:7` is `docker.io/library/redis:7`. */
-function qualified(image: string): string {
-  const [first = "", ...rest] = image.split("/");
-  if (rest.length === 0) return `docker.io/library/${image}`;
+/**
+ * The name under which containerd looks for an image: `redis` is `docker.io/library/redis:latest`. Beside a digest, the
+ * tag is dropped. See `ParseDockerRef` in https://github.com/distribution/reference.
+ */
+export function qualifiedImageName(image: string): string {
+  const [nameAndTag = "", digest] = image.split("@");
+  const [, name = "", tag = "latest"] = /^(.*?)(?::([^:/]+))?$/.exec(nameAndTag) ?? [];
 
-  return first.includes(".") ? image : `docker.io/${image}`;
+  // The first part of a name is a registry only if it looks like a host.
+  const [, registry = "docker.io", path = ""] = /^(?:([^/]*[.:][^/]*|localhost)\/)?(.*)$/.exec(name) ?? [];
+  const isOnDockerHub = registry === "docker.io" || registry === "index.docker.io";
+  const pathOnDockerHub = path.includes("/") ? path : `library/${path}`;
+  const repository = isOnDockerHub ? `docker.io/${pathOnDockerHub}` : `${registry}/${path}`;
+
+  return digest === undefined ? `${repository}:${tag}` : `${repository}@${digest}`;
 }
 
 /** Copies images from the host's engine into a node of kind. @throws DrillError `environment` if that fails. */
@@ -26,21 +35,30 @@ export async function loadImages(
   images: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  if (images.length === 0) {
-    return;
+  const localNames = new Map<string, string>();
+  for (const image of images) {
+    localNames.set(qualifiedImageName(image), qualifiedImageName(await localImageName(engine, image)));
   }
 
-  const localNames = await Promise.all(images.map(async (image) => localImageName(engine, image)));
   const options = { env: engineEnvironment(engine), timeout: LOAD_TIMEOUT_MS, cancelSignal: signal };
+  const copy = async (names: readonly string[], ...flags: string[]): Promise<void> => {
+    const archive = execa(engine.client, ["save", "--", ...names], { ...options, buffer: { stdout: false } });
+    const ctrImport = [...CTR_IMAGES, "import", ...flags, "-"];
+    await archive.pipe(engine.client, ["exec", "--interactive", container, ...ctrImport], options);
+  };
+
+  const { byDigest = [], byTag = [] } = Object.groupBy(localNames.values(), (name) =>
+    name.includes("@") ? "byDigest" : "byTag",
+  );
+
   try {
-    const archive = execa(engine.client, ["save", "--", ...localNames], { ...options, buffer: { stdout: false } });
-    await archive.pipe(engine.client, ["exec", "--interactive", container, ...CTR_IMAGES, "import", "-"], options);
+    if (byTag.length > 0) await copy(byTag);
 
-    for (const [index, image] of images.entries()) {
-      const localName = localNames[index] ?? image;
-      if (localName === image) continue;
+    // An archive names its images only by their tags. So each of these needs its own, which gets the image's name.
+    for (const name of byDigest) await copy([name], `--index-name=${name}`);
 
-      await runDocker(engine, ["exec", container, ...CTR_IMAGES, "tag", qualified(localName), qualified(image)]);
+    for (const [name, localName] of localNames) {
+      if (localName !== name) await runDocker(engine, ["exec", container, ...CTR_IMAGES, "tag", localName, name]);
     }
   } catch (cause) {
     signal.throwIfAborted();

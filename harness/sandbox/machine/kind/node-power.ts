@@ -9,8 +9,8 @@ import type { KindNode } from "./kind.ts";
 
 export type PowerState = "off" | "paused" | "on";
 
-/** With this file, kind's entrypoint repairs a node whose address has changed. That is the runbook's job. */
-const LAST_ADDRESS_FILE = "/kind/old-ipv4";
+/** With these files, kind's entrypoint repairs a node whose address has changed. That is the runbook's job. */
+const LAST_ADDRESS_FILES = ["/kind/old-ipv4", "/kind/old-ipv6"];
 /** Docker writes it anew at each start. */
 const HOSTS_FILE = "/etc/hosts";
 
@@ -52,9 +52,11 @@ export class NodePower {
   /** Call it while the node is off. Docker's DNS follows, and with it the name of the control plane's endpoint. */
   async setAddress(address: string): Promise<void> {
     const network = await this.#docker("inspect", "--format={{.HostConfig.NetworkMode}}");
+    const { alias } = this.#node;
+    const aliasFlags = alias === undefined ? [] : [`--alias=${alias}`];
 
     await this.#docker("network", "disconnect", network);
-    await this.#docker("network", "connect", `--ip=${address}`, network);
+    await this.#docker("network", "connect", `--ip=${address}`, ...aliasFlags, network);
   }
 
   async remove(): Promise<void> {
@@ -71,7 +73,7 @@ export class NodePower {
   async #switchOff(): Promise<void> {
     this.#state = "off";
     this.#savedHosts = this.#disk.readText(HOSTS_FILE);
-    await this.#disk.remove(LAST_ADDRESS_FILE);
+    for (const file of LAST_ADDRESS_FILES) await this.#disk.remove(file);
 
     await killContainer(this.#engine, this.#node.containerId);
   }

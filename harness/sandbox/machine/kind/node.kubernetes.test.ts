@@ -1,9 +1,12 @@
 /** Tests the behaviour of a node on kind's official image. The imitation of that image must pass the same tests. */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { parse } from "yaml";
 import { startKindOrSkip } from "../../../../fixtures/live/kind-cluster.ts";
 import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
 import { kind } from "../../../index.ts";
 import { runDocker, RUN_LABEL } from "../index.ts";
+import { CLUSTERS_FILE } from "./load-balancer.ts";
 
 const secondsNow = (): number => Date.now() / 1000;
 
@@ -35,4 +38,31 @@ test("boots and replaces a node that passes kubeadm's preflight in the closed ne
   expect.soft(output).toMatch(/falling back to the local client version[^]*Pulling images/);
   expect.soft(blockedRequests(), "kubeadm's lookup of the newest version counts as one").toEqual([]);
   expect.soft(await node.read("/etc/hosts")).not.toContain("dl.k8s.io");
+});
+
+test("keeps a node's kernel settings from the host, and turns off the load balancer's panic mode", async (context) => {
+  const hostSetting = (): string => readFileSync("/proc/sys/vm/stat_interval", "utf8");
+  const settingBefore = hostSetting();
+
+  await using scratch = scratchRun();
+  const platform = kind({ controlPlanes: 3, workers: 0 });
+  await using started = await startKindOrSkip(context, platform, { ...scratch, allowOutside: false });
+  const { cluster, engine } = started;
+  const node = cluster.nodes[0] ?? expect.unreachable();
+
+  // Check this first, so that a failure of the test cannot change the host.
+  expect(await node.run("stat --file-system --format=%T /proc/sys/vm")).toContain("tmpfs");
+  expect(await node.run("sysctl --quiet vm.stat_interval=7; sysctl --values vm.stat_interval")).toMatch(/^7$/m);
+  expect(hostSetting()).toBe(settingBefore);
+
+  // The real kind has written this file from its template.
+  const filters = [`--filter=label=${RUN_LABEL}=${scratch.run.runId}`, "--filter=name=load-balancer"];
+  const loadBalancer = await runDocker(engine, ["ps", "--quiet", ...filters]);
+  const [apiServers] = parse(await runDocker(engine, ["exec", loadBalancer, "cat", CLUSTERS_FILE])).resources;
+  expect(apiServers.common_lb_config).toEqual({ healthy_panic_threshold: { value: 0 } });
+  expect(apiServers.health_checks).toMatchObject([{ transport_socket_match_criteria: { tls_mode: "true" } }]);
+  expect(apiServers.load_assignment.endpoints[0].lb_endpoints).toHaveLength(3);
+
+  const everything = await node.run("kubectl get configmaps,daemonsets --all-namespaces --output=yaml");
+  expect(everything, "a runbook's new certificate would lack this name").not.toContain("external-load-balancer");
 });

@@ -1,4 +1,5 @@
 # would you kindly template this file
+# would you kindly patch this file
 # Stands in for kindnet, under its names. It sets up each node's pod network and routes, and enforces no NetworkPolicy.
 apiVersion: v1
 kind: ServiceAccount
@@ -21,6 +22,10 @@ metadata: { name: kindnet, namespace: kube-system }
 data:
   run.sh: |
     set -u
+    # Like kindnetd, prefer the endpoint that kind has added to the pod's variables.
+    if [ -n "${CONTROL_PLANE_ENDPOINT:-}" ]; then
+      export KUBERNETES_SERVICE_HOST="${CONTROL_PLANE_ENDPOINT%:*}" KUBERNETES_SERVICE_PORT="${CONTROL_PLANE_ENDPOINT##*:}"
+    fi
     J='{.metadata.name} {.status.addresses[?(@.type=="InternalIP")].address} {.spec.podCIDR}{"\n"}'
     while :; do
       kubectl get nodes --watch -o "jsonpath=$J" | while read -r name ip cidr; do
@@ -31,7 +36,8 @@ data:
      {"type":"ptp","mtu":1500,"ipMasq":false,"ipam":{"type":"host-local","dataDir":"/run/cni-ipam-state","routes":[{"dst":"0.0.0.0/0"}],"ranges":[[{"subnet":"$cidr"}]]}},
      {"type":"portmap","capabilities":{"portMappings":true}}]}
     C
-          cmp -s /tmp/conflist /etc/cni/net.d/10-kindnet.conflist || cp /tmp/conflist /etc/cni/net.d/10-kindnet.conflist
+          # Like kindnetd, write the file only at the start and after a change, even if somebody has deleted it.
+          cmp -s /tmp/conflist /tmp/written || { cp /tmp/conflist /etc/cni/net.d/10-kindnet.conflist && cp /tmp/conflist /tmp/written; }
           iptables -t nat -C POSTROUTING -s "$cidr" ! -d "$POD_SUBNET" -o eth0 -j MASQUERADE 2>/dev/null || iptables -t nat -A POSTROUTING -s "$cidr" ! -d "$POD_SUBNET" -o eth0 -j MASQUERADE
         else
           ip route replace "$cidr" via "$ip"

@@ -1,0 +1,25 @@
+#!/bin/sh
+# Runs once while the image is built. It connects the files that Drillbook adds with kind's own.
+set -eu
+
+# npm does not keep a file's mode.
+chmod 755 /kind/drillbook/*.sh
+
+# From 1.35 on, the kubelet refuses a host with cgroup v1. Unlike a setting in its file, a flag outlasts `kubeadm init`.
+sed -i 's/^KUBELET_EXTRA_ARGS=/&--fail-cgroupv1=false /' /etc/default/kubelet
+
+# containerd starts every container from this specification.
+spec=/etc/containerd/cri-base.json
+jq '.hooks.createContainer += [{ path: "/kind/drillbook/prepare-container.sh" }]' "$spec" >"$spec.new"
+mv "$spec.new" "$spec"
+
+cat >>/etc/containerd/config.toml <<TOML
+
+[plugins."io.containerd.grpc.v1.cri".registry]
+  config_path = "/etc/containerd/certs.d"
+TOML
+systemctl enable drillbook-mirror.socket
+
+# With this comment, kind makes kindnet call the API under a container's name, which a runbook's new certificate would
+# lack. Without it, kindnet uses the Service `kubernetes`, as other network plugins do.
+sed -i '/would you kindly patch this file/d' /kind/manifests/default-cni.yaml
