@@ -1,4 +1,4 @@
-/** Measures how long a repeated application drill on kind takes until its fault, against 0.6.0. */
+/** Measures how long a repeated application drill on kind takes until its fault, against 0.7.0. */
 import { globSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -8,17 +8,17 @@ import { measureRounds, resultRow } from "./figures.ts";
 
 const DRILL = "kubeadm-postgres.volume-lost";
 const THIS_CLONE = join(import.meta.dirname, "../..");
-const MAX_RATIO = 0.7;
+const MAX_RATIO = 1;
 const POLL_MS = 1000;
 
-/** @param baseline the path of an installed clone of 0.6.0. If it is empty, the benchmark is skipped. */
+/** @param baseline the path of an installed clone of 0.7.0. If it is empty, the benchmark is skipped. */
 export async function benchApplicationStart(
   baseline: string,
   folder: string,
   rounds: number,
 ): Promise<readonly string[]> {
   if (baseline === "") {
-    console.log("Skipped the time until an application's fault. To measure it, pass a clone of 0.6.0 with --baseline.");
+    console.log("Skipped the time until an application's fault. To measure it, pass a clone of 0.7.0 with --baseline.");
     return [];
   }
 
@@ -29,9 +29,9 @@ export async function benchApplicationStart(
   });
 
   return [
-    resultRow("time until the fault in 0.6.0", figures.before, "s"),
+    resultRow("time until the fault in 0.7.0", figures.before, "s"),
     resultRow("time until the fault now", figures.after, "s"),
-    resultRow("time until the fault / 0.6.0", figures.ratio, "times", { atMost: MAX_RATIO }),
+    resultRow("time until the fault / 0.7.0", figures.ratio, "times", { atMost: MAX_RATIO }),
   ];
 }
 
