@@ -13,9 +13,9 @@ function waitingFor(reason: string, message?: string): object {
   return { ...NOT_READY, containerStatuses: [{ name: "main", ready: false, state: { waiting: { reason, message } } }] };
 }
 
-function podOf(fullName: string, status: object, { nodeName = "n1", owner = "ReplicaSet" } = {}): object {
+function podOf(fullName: string, status: object, { labels = {}, nodeName = "n1", owner = "ReplicaSet" } = {}): object {
   const [namespace, name] = fullName.split("/");
-  return { metadata: { namespace, name, ownerReferences: [{ kind: owner }] }, spec: { nodeName }, status };
+  return { metadata: { namespace, name, labels, ownerReferences: [{ kind: owner }] }, spec: { nodeName }, status };
 }
 
 function apiWith(...pods: readonly object[]): ApiCall {
@@ -99,4 +99,10 @@ test.for([
   const pods = await listUnreadyPods(async () => ({ status: null, body: "ECONNREFUSED" }), [node]);
 
   expect(pods.map(({ message }) => message)).toEqual(messages);
+});
+
+test("leaves out Drillbook's own pods", async () => {
+  const call = apiWith(podOf("default/drillbook-new", NOT_READY, { labels: { "drillbook/sample": "true" } }));
+
+  expect(await listUnreadyPods(call, [])).toEqual([]);
 });

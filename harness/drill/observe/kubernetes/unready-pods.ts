@@ -5,7 +5,7 @@ import type { EntryOf } from "../../../ledger/index.ts";
 import { SYSTEM_NAMESPACES, type Machine } from "../../../sandbox/machine/index.ts";
 import { repeatInBackground, runsCommands, withWorkers, type ObserverContext } from "../context.ts";
 import type { Observer } from "../observer.ts";
-import { firstToAnswer, list, pathOf, type ApiCall, type App } from "./application.ts";
+import { firstToAnswer, isSample, list, pathOf, type ApiCall, type App } from "./application.ts";
 import { isBoundToNode, listLostNodes } from "./stranded-pods.ts";
 
 const TAIL_POD_LOG = new URL("tail-pod-log.sh", import.meta.url);
@@ -74,9 +74,9 @@ export async function listUnreadyPods(call: ApiCall, nodes: readonly Node[]): Pr
   const lostNodes = new Set((await listLostNodes(call)).map(({ metadata }) => metadata.name));
   const isOnLostNode = (pod: Pod): boolean => lostNodes.has(pod.spec.nodeName ?? "");
 
-  // A lost node's own pods, such as its kube-proxy, are not needed anywhere else.
+  // The checks report on Drillbook's own pods. A lost node's own pods, such as its kube-proxy, are needed nowhere else.
   const unready = pods
-    .filter((pod) => pod.status.phase !== "Succeeded" && !isPodReady(pod))
+    .filter((pod) => pod.status.phase !== "Succeeded" && !isPodReady(pod) && !isSample(pod.metadata))
     .filter((pod) => !isOnLostNode(pod) || !isBoundToNode(pod))
     .toSorted((first, second) => rankOf(first) - rankOf(second));
 
