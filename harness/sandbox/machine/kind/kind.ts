@@ -100,7 +100,7 @@ const FIRST_ADDRESS_BY_ROLE = { "control-plane": 11, worker: 21 };
 const LOAD_BALANCER_ADDRESS = 100;
 const API_PORT = 6443;
 
-/** The name of a single control plane in Docker's DNS. kubeadm puts it into every certificate of an API server. */
+/** The name of the load balancer or the only control plane in Docker's DNS. kubeadm puts it into every certificate of an API server. */
 const API_ALIAS = "kubernetes";
 
 interface PlannedNode extends KindContainer {
@@ -118,6 +118,7 @@ export async function createKindCluster(options: KindClusterOptions): Promise<Ki
     name: "api",
     container: loadBalancerContainerOf(setup),
     address: network.address(LOAD_BALANCER_ADDRESS),
+    alias: API_ALIAS,
   };
   await installDockerWrapper(folder, {
     client: engine.client,

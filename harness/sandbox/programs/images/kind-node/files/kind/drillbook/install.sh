@@ -20,6 +20,7 @@ cat >>/etc/containerd/config.toml <<TOML
 TOML
 systemctl enable drillbook-mirror.socket
 
-# With this comment, kind makes kindnet call the API under a container's name, which a runbook's new certificate would
-# lack. Without it, kindnet uses the Service `kubernetes`, as other network plugins do.
-sed -i '/would you kindly patch this file/d' /kind/manifests/default-cni.yaml
+# If the manifest has that comment, kind makes kindnet call the API under a container's name, which a runbook's new
+# certificate would lack. Every certificate has the name `kubernetes`, which Docker's DNS resolves here.
+endpoint='{ name: CONTROL_PLANE_ENDPOINT, value: "kubernetes:6443" }'
+sed -i -e '/would you kindly patch this file/d' -e "s/^\( *- \).*name: POD_SUBNET.*/\1$endpoint\n&/" /kind/manifests/default-cni.yaml
