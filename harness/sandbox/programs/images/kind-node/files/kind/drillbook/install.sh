@@ -2,7 +2,6 @@
 # Runs once while the image is built. It connects the files that Drillbook adds with kind's own.
 set -eu
 
-# npm does not keep a file's mode.
 chmod 755 /kind/drillbook/*.sh
 
 # From 1.35 on, the kubelet refuses a host with cgroup v1. Unlike a setting in its file, a flag outlasts `kubeadm init`.
