@@ -25,6 +25,7 @@ export type {
   Site,
   SiteHost,
   SiteService,
+  SnapFiles,
 } from "./platform-api.ts";
 
 // Your own fault

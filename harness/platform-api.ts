@@ -13,6 +13,7 @@ export type {
   SetupContext,
 } from "./sandbox/cluster/index.ts";
 export { commandFromFile, DrillError } from "./core/index.ts";
+export type { SnapFiles } from "./sandbox/programs/index.ts";
 export type { Machine } from "./sandbox/machine/index.ts";
 export { findService, loadSite } from "./sandbox/site/index.ts";
 export type { Site, SiteHost, SiteService } from "./sandbox/site/index.ts";

@@ -2,6 +2,7 @@
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { MAX_GIGABYTES, parseDurationMs } from "../core/index.ts";
 import type { Shard } from "../ledger/index.ts";
+import { SNAP_OPTIONS } from "../runner/with-values.ts";
 import type { SubstrateKind } from "../sandbox/machine/index.ts";
 import { SEED_COUNT } from "../runner/request.ts";
 
@@ -58,8 +59,8 @@ export function addRunOptions(command: Command): Command {
     )
     .option(
       "--with <program=version>",
-      "run against this version, e.g. etcd=3.5.21, and install it if needed (repeatable)",
-      parseVersion,
+      "run against this version, e.g. etcd=3.5.21, and install it if needed. On MicroK8s, snap=FILE and base=FILE run the real snap (repeatable)",
+      parseVersionOrFile,
     )
     .addOption(
       new Option(
@@ -113,6 +114,23 @@ export function integerParser(label: string, min: number, max: number): (text: s
     }
     return value;
   };
+}
+
+type WithValues = Readonly<Record<string, string>>;
+
+function parseVersionOrFile(text: string, values?: WithValues): WithValues {
+  const isFile = SNAP_OPTIONS.some((name) => text.startsWith(`${name}=`));
+  return isFile ? parseSnapFile(text, values) : parseVersion(text, values);
+}
+
+/** Parses `snap=FILE` or `base=FILE`, and adds it to the values of earlier `--with` options. */
+export function parseSnapFile(text: string, values: WithValues = {}): WithValues {
+  const [name = "", file] = text.split(/=(.+)/);
+  if (file === undefined || !SNAP_OPTIONS.includes(name)) {
+    throw new InvalidArgumentError("Expected snap=FILE or base=FILE.");
+  }
+
+  return { ...values, [name]: file };
 }
 
 /** Parses one `--with` value, such as `etcd=3.5.21`, and adds it to the `versions` of earlier `--with` options. */

@@ -24,6 +24,7 @@ export const CHECK_IDS = [
   "api-caches-current",
   "objects-intact",
   "credentials-accepted",
+  "controllers-act",
   "volumes-kept",
   "application-data-kept",
   "application-answers",

@@ -219,6 +219,15 @@ const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
     exitCode: z.int().nullable(),
     signal: safe.nullable(),
   },
+  /** A process has replaced its program, as a wrapper script does. The fields are those of its `process` entry. */
+  exec: {
+    node: safe,
+    process: setting,
+    pid: id,
+    command: z.array(setting),
+    variables: z.array(setting),
+    configuration: setting.exactOptional(),
+  },
   /** One read or write by the clients that run throughout the drill, recorded on reply or timeout. */
   operation: {
     /** The operation's sequence number across all clients, starting at 0. */
@@ -577,7 +586,14 @@ export const ENTRY_SCHEMAS = {
     /** The stub of a URL has answered a GET with an empty body, at this time or earlier. Each is recorded once. */
     "stub-download": { name: authored },
     /** A simulated program has left out a wait that the real one would have begun at `startMs`. */
-    "omitted-wait": { node: safe, name: marked(text, "quoted"), startMs: atMs, durationMs: z.number().nonnegative() },
+    "omitted-wait": {
+      node: safe,
+      name: marked(text, "quoted"),
+      startMs: atMs,
+      durationMs: z.number().nonnegative(),
+      /** Set if the runbook would have continued meanwhile. */
+      isInBackground: z.literal(true).exactOptional(),
+    },
     /** The check before the fault has found that the machines lack something that the runbook certainly needs. */
     "missing-dependency": {
       need: z.enum(["program", "host", "user", "unit", "file", "url"]),

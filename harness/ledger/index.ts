@@ -7,7 +7,7 @@ export { startsFromTop, type InterventionChoice } from "./manual-intervention.ts
 export * from "./entries.ts";
 export type { Endpoint, ReadableSecret, ScheduledJob } from "./machine-entries.ts";
 export type { DataPart, FileState } from "./file-entries.ts";
-export { CHECKS_NEEDING_PODS, KUBERNETES_CHECK_IDS } from "./parts.ts";
+export { CHECKS_NEEDING_PODS, KUBEADM_CHECK_IDS, KUBERNETES_CHECK_IDS, type KubeadmCheckId } from "./parts.ts";
 export type { KubernetesCheckId, Infer, ListedMember, MemberStatus, StateHash, StoredLog } from "./parts.ts";
 export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";
 export { LOG_LEVELS, type LogLevel } from "./log-entries.ts";

@@ -1,13 +1,16 @@
 /** Separates the members' processes from those of other services on their machines, such as an exporter or a backup job. */
 import { memoize } from "../core/index.ts";
 import type { LedgerEntry, ProcessEntry } from "./entries.ts";
+import { withExecsInStarts } from "./execs.ts";
 import { entriesOf, type Ledger } from "./reader.ts";
 
 /**
  * Moves the `process` entries of other services from `entries` to `otherServices`. The judge and the reports start with
  * this, so that no check can mistake such a service for a member.
  */
-export const separateOtherServices = memoize((ledger: Ledger): Ledger => {
+export const separateOtherServices = memoize((recorded: Ledger): Ledger => {
+  // Only the program behind a wrapper shows whether a service is a member.
+  const ledger = withExecsInStarts(recorded);
   const memberNames = memberProcessNamesOf(ledger);
   const isOfOtherService = (entry: LedgerEntry): entry is ProcessEntry =>
     entry.kind === "process" && !memberNames.has(entry.process);

@@ -44,7 +44,7 @@ export const decimal = marked(text.regex(/^\d+$/, "must be a decimal number in a
 export const readBackPass = z.enum(["after-convergence", "after-restart"]);
 
 /** The checks that observe a kubeadm cluster's nodes and API. */
-export const KUBERNETES_CHECK_IDS = [
+export const KUBEADM_CHECK_IDS = [
   "new-pods-run",
   "services-routed",
   "pods-match-api",
@@ -53,6 +53,10 @@ export const KUBERNETES_CHECK_IDS = [
   "objects-intact",
   "credentials-accepted",
 ] as const;
+export type KubeadmCheckId = (typeof KUBEADM_CHECK_IDS)[number];
+
+/** On kubeadm, a new pod already shows that the controllers act. */
+export const KUBERNETES_CHECK_IDS = [...KUBEADM_CHECK_IDS, "controllers-act"] as const;
 export type KubernetesCheckId = (typeof KUBERNETES_CHECK_IDS)[number];
 
 /** The checks that can fail while a pod, such as CoreDNS or a webhook, is stranded on a lost node. */

@@ -29,13 +29,13 @@ export function folderOfCaller(): string {
   return dirname(file.startsWith("file:") ? fileURLToPath(file) : file);
 }
 
-/** The schema of a path that is relative to a folder. */
-export function fileIn(folder: string): z.ZodType<string> {
+/** The schema of a path that is relative to a folder. @param remedy a sentence for a file that is missing. */
+export function fileIn(folder: string, remedy = ""): z.ZodType<string> {
   return z
     .string()
     .min(1)
     .transform((path) => resolve(folder, path))
-    .refine(existsSync, "there is no such file.");
+    .refine(existsSync, { error: ({ input }) => `there is no such file: ${String(input)}. ${remedy}`.trim() });
 }
 
 export function numberedNames(prefix: string, count: number, first = 1): string[] {

@@ -52,7 +52,7 @@ export interface RunOptions {
   readonly practice?: boolean;
   /** True also runs the drill's control experiments, which omit the fault or the runbook. A kind runs only that one. */
   readonly controls?: boolean | ControlKind;
-  /** The program versions to use, e.g. `{ etcd: "3.5.21" }`. */
+  /** The program versions to use, e.g. `{ etcd: "3.5.21" }`. On MicroK8s, also the files `snap` and `base`. */
   readonly with?: Readonly<Record<string, string>>;
   /** Builds the next minor version for the upgrade check if it is not cached. */
   readonly upgrade?: boolean;

@@ -5,6 +5,7 @@ import pMap, { pMapSkip } from "p-map";
 import { messageOf, plural, PROGRAM, runSecrets } from "../core/index.ts";
 import type { InterventionHandler } from "../drill/debug/pause.ts";
 import type { HostSupport, SubstrateKind } from "../sandbox/machine/index.ts";
+import { mapSnapFiles } from "./with-values.ts";
 import { Events } from "./events.ts";
 import { rejectOnAbort, type Interrupts } from "./interrupts.ts";
 import type { Reporter, RunEnd } from "./reporter.ts";
@@ -54,6 +55,7 @@ export class Session implements AsyncDisposable {
       runbook: absolute(options.runbook),
       load: absolute(options.load),
       data: absolute(options.data),
+      ...(options.with && { with: mapSnapFiles(options.with, (file) => resolve(cwd, file)) }),
     };
 
     this.cwd = cwd;

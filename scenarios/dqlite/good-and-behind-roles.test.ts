@@ -47,7 +47,7 @@ test("compares indexes as numbers, and breaks ties by node name", () => {
 
 test("breaks a tie of file names by the write time in microseconds", () => {
   const statuses = [down("n1", 1, 40, 9, [], 1000.5), down("n2", 1, 90, 9, [], 1000.6), down("n3", 1, 90, 8, [], 2000)];
-  expect(roles("names", statuses)).toEqual({ good: "n2", other: "n1", behind: "n3" });
+  expect(roles("names", statuses)).toEqual({ good: "n2", other: "n3", behind: "n1" });
 });
 
 test("picks a damaged store only with the strategy names", () => {

@@ -16,13 +16,11 @@ interface RankedNode {
 /** Names nodes for the runbook: `good` (to copy data from), `behind` (the most outdated), `other`. Ties go by name. */
 export function goodAndBehindRoles(strategy: CopySourceStrategy): RoleBinder {
   return (statuses) => {
-    const ranking = statuses
-      .map((status): RankedNode => ({ status, ...rankOf(status, strategy) }))
-      .toSorted((a, b) => compareRanks(b.rank, a.rank) || (a.status.node < b.status.node ? -1 : 1));
-
+    const ranking = rankNodes(statuses, strategy);
     const nodesWithData = ranking.filter(({ status }) => status.stored !== null);
     const goodNode = strategy === "mistaken" ? nodesWithData.at(-1) : nodesWithData[0];
-    const otherNodes = ranking.filter((entry) => entry !== goodNode);
+    // File names hide how far a killed node has got, so only the logs tell which of the others is behind.
+    const otherNodes = rankNodes(statuses, "log").filter(({ status }) => status !== goodNode?.status);
     const nodeSummary = ranking.map(({ summary, status }) => `${status.node} ${summary}`).join(", ");
     const middleNodes = otherNodes.slice(0, -1);
 
@@ -49,6 +47,13 @@ const REASON_BY_STRATEGY: Readonly<Record<CopySourceStrategy, string>> = {
   log: "the highest term and index among undamaged stores",
   mistaken: "chosen by mistake, with the shortest log",
 };
+
+/** The node with the newest data comes first. */
+function rankNodes(statuses: readonly MemberStatus[], strategy: CopySourceStrategy): readonly RankedNode[] {
+  return statuses
+    .map((status): RankedNode => ({ status, ...rankOf(status, strategy) }))
+    .toSorted((a, b) => compareRanks(b.rank, a.rank) || (a.status.node < b.status.node ? -1 : 1));
+}
 
 function rankOf({ stored }: MemberStatus, strategy: CopySourceStrategy): Omit<RankedNode, "status"> {
   if (stored === null) return { rank: [-1n], summary: "has no store" };

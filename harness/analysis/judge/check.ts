@@ -55,6 +55,8 @@ export interface DrillFacts {
   readonly kubernetesWithinMs?: number | undefined;
   /** Set where the shop has objects and no pods. */
   readonly objectsWithinMs?: number | undefined;
+  /** Set where controllers run, but no pods. */
+  readonly controllersWithinMs?: number | undefined;
   /** The deadline for an open watch to deliver an acknowledged write. */
   readonly deliverWithinMs: number;
   readonly triesUpgrade: boolean;

@@ -15,6 +15,7 @@ const DEAD_SERVICE: readonly CheckId[] = [
   "converged",
   "new-pods-run",
   "services-routed",
+  "controllers-act",
   "application-answers",
   "survives-rolling-restart",
   "every-member-writes",

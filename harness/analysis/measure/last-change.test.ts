@@ -123,3 +123,30 @@ test("keeps closing steps out of the lower bound if a new pod was tried only aft
   expect(earliestEndMs(ledger)).toBe(earliestEndMs(logged) + 100);
   expect(measureRecovery(ledger).recoveryTimeMs.high).toBe(END_MS + 620 - AT.injecting);
 });
+
+function withControllerTries(...results: readonly boolean[]): Ledger {
+  const tries = results.map((holds, index) => {
+    const sentAtMs = END_MS + 100 + 500 * index;
+    return {
+      kind: "kubernetes-check",
+      check: "controllers-act",
+      problems: [],
+      sentAtMs,
+      atMs: sentAtMs + 10,
+      holds,
+    } as const;
+  });
+  return withEntries(logged, tries);
+}
+
+test("lasts until a controller acts, and is not complete without one", () => {
+  const { parts, recoveryTimeMs } = measureRecovery(withControllerTries(false, false, false, false, true));
+
+  expect(recoveryTimeMs).toMatchObject({ low: END_MS + 1600 - AT.injecting, high: END_MS + 2110 - AT.injecting });
+  expect(parts.at(-1)?.part).toBe("controllers");
+  expect(measureRecovery(withControllerTries(false, false, false)).recoveryTimeMs.high).toBeNull();
+});
+
+test("does not raise the lower bound for a controller that has acted at once", () => {
+  expect(earliestEndMs(withControllerTries(false, true))).toBe(earliestEndMs(logged));
+});

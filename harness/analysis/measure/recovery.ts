@@ -62,8 +62,8 @@ export function measureRecovery(ledger: Ledger): Recovery {
   const { timeline, applicationDownAtMs } = withApplication(clusterTimeline, ledger, waitEntries);
 
   // The lower bound is the send time of the last failed probe, when the cluster was certainly still down.
-  const noPodAtMs = (newPodOf(waitEntries)?.lowMs ?? -Infinity) - podRequestDelayMs(ledger, timeline, status);
-  const lastDownAtMs = Math.max(status.earliestSteadyAtMs, noPodAtMs, applicationDownAtMs);
+  const kubernetesDownAtMs = lastKubernetesFailureAtMs(waitEntries, podRequestDelayMs(ledger, timeline, status));
+  const lastDownAtMs = Math.max(status.earliestSteadyAtMs, kubernetesDownAtMs, applicationDownAtMs);
   const recoveredAtMs = recoveredAtMsOf(timeline);
   const faultAtMs = timeline.tookEffectAtMs ?? injectedAtMs;
   const sinceFaultMs = (atMs: number): number => toMicroseconds(Math.max(0, atMs - faultAtMs)) / 1000;
@@ -150,6 +150,7 @@ function timelineOf(
 
   const failedAtMs = firstFailureAtMs(waitEntries, injectedAtMs, nodeInfosOf(ledger));
   const pod = newPodOf(waitEntries);
+  const controller = controllerOf(waitEntries);
   const automaticRestart = waitEntries.find(({ kind }) => kind === "own-restart");
 
   return {
@@ -164,6 +165,7 @@ function timelineOf(
     firstServiceAtMs: firstServiceAtMs(ledger, waitEntries, injectedAtMs),
     steadyAgainSinceMs: steadySince && Math.max(steadySince.highMs, changedAtMs),
     ...(pod && { podServedAtMs: pod.highMs }),
+    ...(controller && { controllerActedAtMs: controller.highMs }),
   };
 }
 
@@ -191,6 +193,12 @@ function podRequestDelayMs(ledger: Ledger, timeline: Timeline, { earliestSteadyA
   return Math.max(0, runbookEndedAtMs - readyAtMs);
 }
 
+/** When a new pod or the controllers were last known not to work. */
+function lastKubernetesFailureAtMs(entries: readonly LedgerEntry[], requestDelayMs: number): number {
+  const noPodAtMs = (newPodOf(entries)?.lowMs ?? -Infinity) - requestDelayMs;
+  return Math.max(noPodAtMs, controllerOf(entries)?.lowMs ?? -Infinity);
+}
+
 /** When a new pod last did not serve, and when it first did. Undefined if that was not tried. */
 function newPodOf(
   entries: readonly LedgerEntry[],
@@ -204,6 +212,23 @@ function newPodOf(
   return {
     lowMs: tries.findLast(({ holds }) => holds === false)?.sentAtMs ?? -Infinity,
     highMs: successes[1]?.atMs ?? null,
+  };
+}
+
+/** A working controller has acted on a new object by the time of the probe's next try, or the one after it. */
+const TRIES_FOR_WORKING_CONTROLLER = 2;
+
+/** When the controllers were last seen idle, and when one first acted. Undefined if that was not tried. */
+function controllerOf(entries: readonly LedgerEntry[]): ReturnType<typeof newPodOf> {
+  const tries = entries
+    .filter((entry) => entry.kind === "kubernetes-check")
+    .filter(({ check }) => check === "controllers-act");
+  if (tries.length === 0) return undefined;
+
+  const idleTries = tries.filter(({ holds }) => holds === false).slice(TRIES_FOR_WORKING_CONTROLLER);
+  return {
+    lowMs: idleTries.at(-1)?.sentAtMs ?? -Infinity,
+    highMs: tries.find(({ holds }) => holds === true)?.atMs ?? null,
   };
 }
 

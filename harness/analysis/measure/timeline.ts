@@ -25,6 +25,8 @@ export const TIMELINE = z.strictObject({
   holdRestartedAtMs: ms.exactOptional(),
   /** On kubeadm: when a new pod served, or null if none did. The recovery lasts until then. */
   podServedAtMs: ms.nullable().exactOptional(),
+  /** On the MicroK8s snap: when a controller acted again, or null if none did. The recovery lasts until then. */
+  controllerActedAtMs: ms.nullable().exactOptional(),
   /** From when on the user's application took writes and had its data, or null. The recovery lasts until then, too. */
   applicationBackAtMs: ms.nullable().exactOptional(),
 });
@@ -41,6 +43,7 @@ export const RECOVERY_PART = z.strictObject({
     "until-fault-ends",
     "settling",
     "new-pod",
+    "controllers",
     "application",
   ]),
   durationMs: ms,
@@ -51,15 +54,13 @@ export const RECOVERY_PART = z.strictObject({
 export type RecoveryPart = Infer<typeof RECOVERY_PART>;
 
 export function recoveredAtMsOf(timeline: Timeline): number | null {
-  const {
-    applicationBackAtMs = -Infinity,
-    holdRestartedAtMs,
-    podServedAtMs = -Infinity,
-    steadyAgainSinceMs,
-  } = timeline;
-  if (steadyAgainSinceMs === null || podServedAtMs === null || applicationBackAtMs === null) return null;
+  const { applicationBackAtMs, controllerActedAtMs, holdRestartedAtMs, podServedAtMs, steadyAgainSinceMs } = timeline;
 
-  return Math.max(holdRestartedAtMs ?? steadyAgainSinceMs, podServedAtMs, applicationBackAtMs);
+  // Undefined stands for what the drill does not wait for, and null for what it has waited for in vain.
+  const times = [steadyAgainSinceMs, holdRestartedAtMs, podServedAtMs, controllerActedAtMs, applicationBackAtMs];
+  if (times.includes(null)) return null;
+
+  return Math.max(...times.map((atMs) => atMs ?? -Infinity));
 }
 
 /** Converts to whole microseconds, so that durations add up without rounding errors. */
@@ -84,6 +85,7 @@ export function recoveryParts(timeline: Timeline, steps: readonly StepEntry[] = 
     ["until-fault-ends", timeline.runbookStartedAtMs === null ? timeline.faultEndedAtMs : null],
     ["settling", timeline.holdRestartedAtMs ?? timeline.steadyAgainSinceMs],
     ["new-pod", timeline.podServedAtMs ?? null],
+    ["controllers", timeline.controllerActedAtMs ?? null],
     ["application", timeline.applicationBackAtMs ?? null],
   ]);
 

@@ -27,6 +27,11 @@ export interface Fact {
 
 const MAX_SLOWEST_STEPS_SHOWN = 3;
 
+/** Whether the recovery also waits for a pod or a controller, so that the control plane's return is a step of its own. */
+export function waitsAfterControlPlane({ controllerActedAtMs, podServedAtMs }: DrillResult["timeline"]): boolean {
+  return podServedAtMs !== undefined || controllerActedAtMs !== undefined;
+}
+
 const RECOVERY_PART_LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
   "visible-after": "fault to first error",
   detection: "time to detect",
@@ -36,6 +41,7 @@ const RECOVERY_PART_LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
   "until-fault-ends": "wait for the fault to end",
   settling: "stabilizing",
   "new-pod": "new pod",
+  controllers: "wait for a controller",
   application: "application",
 };
 
@@ -125,7 +131,7 @@ function recoveryFacts(result: DrillResult): readonly Fact[] {
 
   const waitsForPod = timeline.podServedAtMs !== undefined;
   const steadyMs = timeAfterFaultMs(timeline.steadyAgainSinceMs, timeline);
-  if (waitsForPod && steadyMs !== undefined) {
+  if (waitsAfterControlPlane(timeline) && steadyMs !== undefined) {
     facts.push({ label: "control plane healthy", value: formatProbed(Math.max(0, steadyMs), "up") });
   }
 

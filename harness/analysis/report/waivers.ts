@@ -76,7 +76,8 @@ function mayOfferWaivers(result: DrillResult): boolean {
   const mayBeDown =
     failureStates !== undefined ||
     findings.some(({ reason }) => reason === "cut-short") ||
-    timeline.podServedAtMs === null;
+    timeline.podServedAtMs === null ||
+    timeline.controllerActedAtMs === null;
   return runbook !== null && failures.length > 0 && failures.every(isCovered) && !mayBeDown;
 }
 

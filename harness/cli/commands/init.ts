@@ -1,7 +1,7 @@
 import { Option, type Command } from "commander";
 import type { CommandContext } from "../command.ts";
 import type { InitFlags } from "../init/init.ts";
-import { DEFAULT_OUT, integerParser } from "../options.ts";
+import { DEFAULT_OUT, integerParser, parseSnapFile } from "../options.ts";
 import { exitCodeOfRun, run } from "./run.ts";
 
 export function addInitCommand(program: Command, { exitWith, overrides, terminal }: CommandContext): void {
@@ -29,6 +29,11 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
       "--cluster-version <version>",
       "the etcd version, or the Kubernetes version on kind (default: the version that `capture` found)",
     )
+    .option(
+      "--with <name=file>",
+      "on microk8s: run the real snap instead of the model, with snap=FILE and base=FILE from `snap download` (experimental)",
+      parseSnapFile,
+    )
     .option("--fault <name>", "the disaster, such as quorum-loss or all-data-lost")
     .option(
       "--application <yes|no>",
@@ -45,7 +50,7 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
     .option("--backup-path <path>", "with --backup snapshot: the path at which your backup job leaves its file")
     .option(
       "--members <count>",
-      "the number of members on etcd (1, 3, 5 or 7; default: 3), or of control plane nodes on kind (1 or 3)",
+      "the number of members on etcd (1, 3, 5 or 7; default: 3), or of control plane nodes on kind and microk8s (1 or 3)",
     )
     .option("--rto <duration>", "how long the recovery may take (default: 2m on etcd, otherwise 5m)")
     .option(

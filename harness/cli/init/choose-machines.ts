@@ -10,6 +10,7 @@ import { capture } from "./capture.ts";
 import type { Interview } from "./interview.ts";
 
 const USUAL_FOLDER = "site";
+const SNAP_GUIDE = "how-to/drill-the-microk8s-snap.md";
 
 const CAPTURE = {
   value: "capture",
@@ -37,10 +38,14 @@ interface VersionedProgram {
 export interface MachineFlags {
   readonly site?: string;
   readonly clusterVersion?: string;
+  /** The files `snap` and `base`. */
+  readonly with?: Readonly<Record<string, string>>;
 }
 
-/** The options of `etcd()` and `kind()` that say what the machines are. */
+/** The options of `etcd()`, `kind()` and `microk8s()` that say what the machines are. */
 export interface MachineChoice {
+  readonly snap?: string;
+  readonly base?: string;
   readonly site?: Site;
   readonly version?: string;
 }
@@ -59,16 +64,55 @@ interface Context {
 export async function chooseMachines(platform: string, context: Context): Promise<MachineChoice> {
   const { flags, terminal } = context;
   const program = PROGRAM_BY_PLATFORM[platform];
-  if (program === undefined) {
-    if ((flags.site ?? flags.clusterVersion) === undefined) return {};
+  if (flags.with !== undefined && platform !== "microk8s") {
+    throw badInput("--with only works with the platform microk8s.");
+  }
+  if (program === undefined && (flags.site ?? flags.clusterVersion) !== undefined) {
     throw badInput("--site and --cluster-version only work with the platforms etcd and kind.");
   }
+  if (program === undefined) return platform === "microk8s" ? chooseSnap(context) : {};
 
   const folder = await chooseSiteFolder(context);
   const site = folder === undefined ? undefined : loadSite(folder, terminal.cwd);
   const version = await chooseVersion(program, site, context);
 
   return { ...(site && { site }), ...(version !== undefined && { version }) };
+}
+
+/** Returns absolute paths, or none for Drillbook's model. */
+async function chooseSnap({ flags, interview, terminal }: Context): Promise<MachineChoice> {
+  const problemOfFile = (file: string): string | undefined =>
+    file !== "" && existsSync(resolve(terminal.cwd, file)) ? undefined : `There is no file "${file}".`;
+
+  const files = flags.with ?? (await askForSnap(interview, problemOfFile));
+  if (files === undefined) {
+    interview.say(`Machines: Drillbook's model of MicroK8s. To run the real snap, see ${docsPath(SNAP_GUIDE)}.`);
+    return {};
+  }
+
+  const { base, snap } = files;
+  if (snap === undefined || base === undefined) {
+    throw badInput("Pass both --with snap=FILE and --with base=FILE. The base is a snap such as core22.");
+  }
+
+  const problem = problemOfFile(snap) ?? problemOfFile(base);
+  if (problem !== undefined) throw badInput(`--with: ${problem}`);
+
+  interview.say(`Machines: the snap ${snap}, without snapd or pods.`);
+  return { snap: resolve(terminal.cwd, snap), base: resolve(terminal.cwd, base) };
+}
+
+async function askForSnap(
+  { prompts }: Interview,
+  problemOfFile: (file: string) => string | undefined,
+): Promise<MachineFlags["with"]> {
+  if (prompts === undefined) return undefined;
+
+  const question = "Which snap file should the nodes run (experimental)? Leave it empty for Drillbook's model.";
+  const snap = await prompts.askUntilValid(question, "", (reply) => (reply === "" ? undefined : problemOfFile(reply)));
+  if (snap === "") return undefined;
+
+  return { snap, base: await prompts.askUntilValid("Which file is its base, such as core22?", "", problemOfFile) };
 }
 
 /** Whether a site decides how many machines there are. */

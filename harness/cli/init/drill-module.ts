@@ -41,7 +41,12 @@ export const PLATFORMS: readonly PlatformChoice[] = [
     sizes: [1, 3],
     smallQuota: { etcdFlags: { "quota-backend-bytes": QUOTA_BYTES } },
   },
-  { value: "microk8s", description: "simulated MicroK8s", create: () => microk8s() },
+  {
+    value: "microk8s",
+    description: "MicroK8s, as a model or from your snap file",
+    create: (machines, members = 3) => microk8s({ ...machines, members }),
+    sizes: [1, 3],
+  },
   { value: "rke", description: "simulated RKE 1, without the rke command", create: () => rke() },
   { value: "hypershift", description: "a hosted control plane of HyperShift", create: () => hypershift() },
   { value: "druid", description: "Gardener's etcd-druid", create: () => druid() },
@@ -182,7 +187,10 @@ function clusterOptions(
   { disaster, machines, members, platform }: DrillChoice,
   pathFromDrill: (path: string) => string,
 ): object {
-  const { version } = machines;
+  const { base, snap, version } = machines;
+  if (platform.value === "microk8s")
+    return { members, snap: snap && pathFromDrill(snap), base: base && pathFromDrill(base) };
+
   const folder = machines.site?.folder;
   // A lost volume or cluster needs no worker, and the drill starts sooner without one.
   const workers = disaster.needsApplication === true && members === 1 ? 0 : 1;

@@ -36,6 +36,21 @@ test("writes a skeleton that the user completes, and prints the path of the guid
   expect(await drillbook("read", "r.md", "--accept")).toBe(0);
 });
 
+test("writes the snap's files into the drill, and refuses a snap without its base", async () => {
+  write("r.md", sh("microk8s start"));
+  for (const file of ["snaps/microk8s.snap", "snaps/core22.snap"]) write(file, "");
+  const args = ["init", "r.md", "--platform=microk8s", "--fault=member-killed", "--backup=none"];
+  const withSnap = [...args, "--with=snap=snaps/microk8s.snap"];
+
+  expect(await drillbook(...withSnap)).toBe(2);
+  expect(terminal().err()).toContain("--with base=FILE");
+
+  expect(await drillbook(...withSnap, "--with=base=snaps/core22.snap")).toBe(0);
+  expect(contentOf("drills/r/drill.ts")).toContain(
+    'microk8s({ members: 3, snap: "../../snaps/microk8s.snap", base: "../../snaps/core22.snap" })',
+  );
+});
+
 test("does not call a given disaster open if the platform is open", async () => {
   write("r.md", sh("true"));
 

@@ -109,6 +109,7 @@ export async function armDefinition<T extends ChosenTargets>(
   recorderByContext.set(context, recorder);
 
   const selection = await select(fault, context);
+  const armedAtUnixMs = Date.now();
   const targets = selection.nodes.map(({ name }) => name);
   const blastRadius = fault.blastRadius?.(selection) ?? targets.map((node) => ({ node, effect: fault.effect }));
 
@@ -155,7 +156,7 @@ export async function armDefinition<T extends ChosenTargets>(
     oldData: fault.oldData?.(selection) ?? null,
     temporary: fault.temporary ? { forMs: fault.temporary.forMs, lift } : null,
     inject,
-    observe: async (when) => recordSymptoms(fault, selection, { ...context, when }, recorder),
+    observe: async (when) => recordSymptoms(fault, selection, { ...context, armedAtUnixMs, when }, recorder),
     [Symbol.asyncDispose]: async () => {
       if (fault.liftOnDispose === true) await fault.lift?.(selection);
     },

@@ -131,6 +131,8 @@ export interface Observation {
 
 export interface ProbeContext extends FaultContext {
   readonly when: SymptomProbeEntry["when"];
+  /** When the fault chose its targets. A file or process from before that time has outlasted the fault. */
+  readonly armedAtUnixMs: number;
 }
 
 /** Checks for one symptom without relying on the code that injected the fault. May throw if the check cannot run. */

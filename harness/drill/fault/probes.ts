@@ -3,8 +3,8 @@ import { get, type IncomingMessage } from "node:http";
 import { get as getOverTls } from "node:https";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
-import { formatMs, hostNameOf, waitUntil } from "../../core/index.ts";
-import { processState } from "../../sandbox/machine/index.ts";
+import { formatMs, hostNameOf, tryOr, waitUntil } from "../../core/index.ts";
+import { openRelay, processState } from "../../sandbox/machine/index.ts";
 import { currentUrl, dataDirsOf, initialMembersOf, type Attempt, type ClusterNode } from "../../sandbox/store/index.ts";
 import type { FaultPlatform, Observation, Probe, ProbeContext, Targets } from "./fault.ts";
 import { leavesMinority } from "./targets.ts";
@@ -139,10 +139,20 @@ async function acceptsConnection(url: string): Promise<boolean | null> {
   return promise.finally(() => socket.destroy());
 }
 
+/** A member without peers may listen only on its machine's loopback, as a lone MicroK8s node does. */
+async function acceptsConnectionAnywhere({ machine }: ClusterNode, url: string): Promise<boolean | null> {
+  const isAccepted = await acceptsConnection(url);
+  const networkPrefix = tryOr(() => machine.networkPrefix?.(), undefined);
+  if (isAccepted !== false || networkPrefix === undefined) return isAccepted;
+
+  using relay = await openRelay(networkPrefix, { host: "127.0.0.1", port: Number(new URL(url).port) });
+  return (await relay.close()).wasConnected;
+}
+
 /** Returns a check that every member that the fault hits refuses connections at its client URL, peer URL, or both. */
 export function refusesConnections(...urlFields: readonly ("clientUrl" | "peerUrl")[]): Probe {
   return onEveryNode(async (node) => {
-    const acceptedPerUrl = await Promise.all(urlFields.map(async (url) => acceptsConnection(node[url])));
+    const acceptedPerUrl = await Promise.all(urlFields.map(async (url) => acceptsConnectionAnywhere(node, node[url])));
     if (acceptedPerUrl.includes(true)) return { seen: false, detail: "connection accepted" };
     if (acceptedPerUrl.includes(null)) return { seen: null, detail: "no answer" };
 

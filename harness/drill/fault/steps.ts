@@ -1,5 +1,5 @@
 /** Shared injection steps: stopping members and running commands. */
-import { commandFromFile, DrillError, finishesWithin, formatMs, waitUntil, type RunContext } from "../../core/index.ts";
+import { commandFromFile, DrillError, shellQuote, waitUntil, type RunContext } from "../../core/index.ts";
 import type { Machine } from "../../sandbox/machine/index.ts";
 import { dataDirsOf, readProcessLog, setDataAside, type ClusterNode } from "../../sandbox/store/index.ts";
 import type { FaultContext, FaultPlatform } from "./fault.ts";
@@ -9,26 +9,13 @@ export function injectionError(message: string): DrillError {
   return new DrillError("environment", "fault", message);
 }
 
-/** SIGKILL, or a graceful stop by SIGTERM. */
+/** SIGKILL, or a stop through systemd, which ends with SIGKILL too if the member does not exit in time. */
 export type StopMode = "killed" | "stopped";
 
-/** The stop timeout. On SIGTERM, a dqlite member may look for a leader for a minute (go-dqlite app/app.go). */
-const STOP_TIMEOUT_MS = 75_000;
-
-/**
- * Stops a member's process and waits for it to exit.
- * @throws DrillError `environment` on timeout.
- */
-export async function endMember(
-  { machine, name, process }: ClusterNode,
-  stopMode: StopMode,
-  run: RunContext,
-): Promise<void> {
-  const signal = stopMode === "killed" ? "SIGKILL" : "SIGTERM";
-  await machine.signal(process, signal, "fault");
-  if (await finishesWithin(run.clock, machine.exited(process), STOP_TIMEOUT_MS)) return;
-
-  throw injectionError(`${name}: ${process} still runs ${formatMs(STOP_TIMEOUT_MS)} after ${signal}`);
+/** Ends members that run as services, in parallel. Their units are left stopped, so `Restart=` does not bring them back. */
+export async function endMembers(nodes: readonly ClusterNode[], stopMode: StopMode): Promise<void> {
+  if (stopMode === "killed") await killAll(nodes);
+  await Promise.all(nodes.map(async (node) => node.run(`systemctl stop ${shellQuote(node.process)}`)));
 }
 
 /** Signals all the given members in parallel. */

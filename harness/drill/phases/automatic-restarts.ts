@@ -41,12 +41,11 @@ export interface MemberHolds {
   release(): Promise<readonly RestartedMember[]>;
 }
 
-export async function holdMembers({ cluster, drill }: PhaseContext): Promise<MemberHolds> {
-  const nodes = drill.platform.site?.folder === undefined ? [] : cluster.nodes;
+export async function holdMembers({ cluster }: PhaseContext): Promise<MemberHolds> {
   const holds = new Map<string, RestartHold>();
 
   await Promise.all(
-    nodes.map(async ({ machine, name, process }) => {
+    cluster.nodes.map(async ({ machine, name, process }) => {
       const hold = await machine.holdRestarts?.(process);
       if (hold !== undefined) holds.set(name, hold);
     }),

@@ -4,6 +4,7 @@ import { watchGeneratedObjects } from "../observe/data/generated-objects.ts";
 import { watchStartData } from "../observe/data/start-data.ts";
 import { watchFiles } from "../observe/files/watch.ts";
 import { watchBackupJobs } from "../observe/kubernetes/backup-jobs.ts";
+import { watchControllers } from "../observe/kubernetes/controllers.ts";
 import { watchImages } from "../observe/kubernetes/images.ts";
 import { watchObjects } from "../observe/kubernetes/objects.ts";
 import { watchOldToken } from "../observe/kubernetes/old-token.ts";
@@ -46,6 +47,8 @@ const OBSERVERS: readonly ListedObserver[] = [
   { when: "booted", start: watchOmittedWaits },
   // The user's checks may change the cluster, so after the fault they follow all others.
   { when: "steady", start: watchUserChecks },
+  // The controllers create objects at their first start, which those below must find.
+  { when: "steady", start: watchControllers },
   { when: "steady", start: watchRoleGrants, needsOldCluster: true },
   { when: "steady", start: watchStartData, needsOldCluster: true },
   { when: "steady", start: watchGeneratedObjects, needsOldCluster: true },

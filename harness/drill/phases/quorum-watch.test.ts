@@ -10,9 +10,10 @@ interface Situation {
   /** The members that run when the block begins. */
   readonly running?: readonly string[];
   readonly statusOf?: (node: string) => MemberStatus;
+  readonly isInWrapper?: boolean;
 }
 
-function recoveryWith({ running = [], statusOf = unreachableStatus }: Situation) {
+function recoveryWith({ isInWrapper = false, running = [], statusOf = unreachableStatus }: Situation) {
   const clock = manualClock();
   const listeners = new Set<(entry: LedgerEntry) => void>();
   const runningNodes = new Set(running);
@@ -23,7 +24,8 @@ function recoveryWith({ running = [], statusOf = unreachableStatus }: Situation)
   }));
 
   const watcher = new QuorumWatcher({
-    cluster: { nodes, status: async (node: string) => statusOf(node) },
+    cluster: { nodes, status: async (node: string) => statusOf(node), starts: { isInWrapper: () => isInWrapper } },
+    spec: { electionTimeoutMs: 1000 },
     settings: { clusterProbePeriodMs: 250, clusterProbeTimeoutMs: 1000 },
     run: { clock, signal: new AbortController().signal },
     ledger: {
@@ -74,6 +76,7 @@ test.for<[string, Situation, object | undefined, boolean]>([
     START,
     false,
   ],
+  ["a wrapper has yet to start the member", { isInWrapper: true }, START, false],
   ["the member finds a leader", { statusOf: WITH_LEADER }, START, false],
   ["the member ran before the block", { running: ["n1"] }, undefined, false],
 ])("decides whether a start waits for a quorum if %s", async ([, situation, entry, waits]) => {

@@ -11,13 +11,15 @@ import type { ClusterNode } from "../../sandbox/store/index.ts";
 import type { PhaseContext } from "./stage.ts";
 
 /** A member that has a quorum finds its leader within two election timeouts (https://etcd.io/docs/v3.6/tuning/). */
-const WAITS_AFTER_MS = 2000;
+const WAITS_AFTER_ELECTION_TIMEOUTS = 2;
 const POLL_EVERY_MS = 100;
 
 export class QuorumWatcher implements QuorumObserver, Disposable {
   readonly #ctx: PhaseContext;
   /** The cluster in the data directory of each node's latest start. Null if it had no data. */
   readonly #clusterIdByNode = new Map<string, string | null>();
+  /** When each member's program last took over from a wrapper script. */
+  readonly #execTimeByNode = new Map<string, number>();
   readonly #startEntries: StartEntry[] = [];
   readonly #subscription: Disposable;
 
@@ -26,6 +28,9 @@ export class QuorumWatcher implements QuorumObserver, Disposable {
     this.#subscription = ctx.ledger.subscribe((entry) => {
       if (isStartEntry(entry)) this.#startEntries.push(entry);
       if (entry.kind === "member-state") this.#clusterIdByNode.set(entry.node, entry.data?.clusterId ?? null);
+
+      const isMemberExec = entry.kind === "exec" && ctx.cluster.nodes.some(({ process }) => process === entry.process);
+      if (isMemberExec) this.#execTimeByNode.set(entry.node, entry.atMs);
     });
   }
 
@@ -87,7 +92,12 @@ export class QuorumWatcher implements QuorumObserver, Disposable {
       (entry) => entry.event === "started" && entry.node === node.name && entry.process === node.process,
     );
     if (start?.actor !== "runbook" || start.atMs < blockStartMs) return false;
-    if (this.#ctx.run.clock.nowMs() - start.atMs < WAITS_AFTER_MS) return false;
+
+    const { cluster, run, spec } = this.#ctx;
+    if (cluster.starts?.isInWrapper(node) === true) return false;
+
+    const runningMs = run.clock.nowMs() - Math.max(start.atMs, this.#execTimeByNode.get(node.name) ?? 0);
+    if (runningMs < WAITS_AFTER_ELECTION_TIMEOUTS * spec.electionTimeoutMs) return false;
 
     const { leaderId } = await this.#statusOf(node);
     return leaderId === null && isRunning(node);

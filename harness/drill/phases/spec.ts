@@ -15,6 +15,7 @@ import {
   type RunbookRecord,
 } from "../../ledger/index.ts";
 import { applicationTimeoutMs } from "../observe/application/watch.ts";
+import { hasControllersWithoutPods } from "../observe/kubernetes/controllers.ts";
 import { hasShopWithoutPods, OBJECTS_WITHIN_MS } from "../observe/kubernetes/objects.ts";
 import { storeOf, type RoleBinder } from "../../sandbox/store/index.ts";
 import type { LoadScript } from "../workload/index.ts";
@@ -130,6 +131,7 @@ function drillFactsOf(
     applicationWithinMs: drill.application && applicationTimeoutMs(drill.platform, settings),
     kubernetesWithinMs: hasFeature(drill.platform, "kubeadm") ? settings.kubernetesWithinMs : undefined,
     objectsWithinMs: hasShopWithoutPods(drill.platform) ? OBJECTS_WITHIN_MS : undefined,
+    controllersWithinMs: hasControllersWithoutPods(drill.platform) ? settings.kubernetesWithinMs : undefined,
     deliverWithinMs: WATCH_EVENT_TIMEOUT_MS,
     triesUpgrade: drill.platform.member.upgrade !== undefined,
     secondCluster: secondClusterCheckSpec(drill.platform),

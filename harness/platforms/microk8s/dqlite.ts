@@ -105,14 +105,20 @@ function joinFlagOf(node: Machine, [first = node]: readonly Machine[]): string {
   return node === first ? "" : ` --join=${dbAddressOf(first)}`;
 }
 
-/** Builds the systemd unit of a MicroK8s service. By default, systemd does not restart the service when it dies. */
-export function snapUnit(service: string, command: string, restart: "no" | "on-failure" = "no"): string {
+/**
+ * Builds the systemd unit of a MicroK8s service.
+ * @param restartSeconds how long after a crash systemd restarts the service, without a limit. Default: it doesn't.
+ */
+export function snapUnit(service: string, command: string, restartSeconds?: number): string {
+  const restart = restartSeconds === undefined ? "Restart=no" : `Restart=on-failure\nRestartSec=${restartSeconds}`;
+
   return `[Unit]
 Description=Service for snap application ${service.replace("snap.", "")}
+StartLimitIntervalSec=0
 
 [Service]
 ExecStart=${command}
-Restart=${restart}
+${restart}
 TimeoutStopSec=30
 
 [Install]

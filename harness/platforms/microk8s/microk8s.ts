@@ -2,12 +2,12 @@
 import {
   definePlatform,
   DrillError,
-  parseKubeconfig,
   parseOptions,
   type Access,
   type Machine,
   type Platform,
   type SetupContext,
+  type SnapFiles,
 } from "../../platform-api.ts";
 import {
   DISK_BYTES_SCHEMA,
@@ -21,6 +21,8 @@ import {
 import { DQLITE_SERVICE, MEMBER, snapUnit } from "./dqlite.ts";
 import { listJoinTokens } from "./join-tokens.ts";
 import { COMMANDS_WITH_KUBERNETES, COMMANDS_WITHOUT_KUBERNETES } from "./known-commands.ts";
+import { addAdministrator, API_SERVICE, PORTS, shareKubeconfig } from "./node.ts";
+import { fieldsOfRealSnap } from "./real-snap/real-snap.ts";
 
 /** The options of `microk8s()`. With `workloadKind: "keys"`, no API server runs, and a drill takes half the time. */
 export interface MicroK8sOptions extends PlatformWorkloadOptions {
@@ -29,17 +31,18 @@ export interface MicroK8sOptions extends PlatformWorkloadOptions {
   /** The size of a disk at /var/snap. A node needs about 200 MB. Default: 256 MiB with `fillDisk`, else no disk. */
   readonly diskBytes?: number;
   /**
-   * The path of your own `k8s-dqlite` executable, relative to the calling file. Only this file is copied to the nodes.
-   * Not available with `workloadKind: "keys"`. Default: kine on dqlite simulates it.
+   * Experimental. The path of a classic MicroK8s snap from `snap download`, relative to the calling file. The nodes then
+   * run that snap, without snapd or pods (docs/how-to/drill-the-microk8s-snap.md). Default: Drillbook's model.
    */
-  readonly k8sDqlite?: string;
+  readonly snap?: string;
+  /** The path of that snap's base, such as `core22_2133.snap`. Required with `snap`. */
+  readonly base?: string;
 }
 
-/** The systemd service that runs kube-apiserver. In real MicroK8s, it also runs the kubelet and the controllers. */
-const API_SERVICE = "snap.microk8s.daemon-kubelite";
-const PORTS = { peer: 19001, api: 16443 };
 const SNAP = "/snap/microk8s/current";
-const KUBECONFIG = "/var/snap/microk8s/current/credentials/client.config";
+
+/** The snap's services restart on failure. Their scripts take about this long until the program runs again. */
+const RESTART_SECONDS = { datastore: 6, apiServer: 1 };
 
 const PROGRAMS: Platform["programs"] = {
   dqlite: "built-in",
@@ -49,25 +52,27 @@ const PROGRAMS: Platform["programs"] = {
 };
 
 /**
- * MicroK8s' control plane: real dqlite, kine and kube-apiserver, at MicroK8s' paths and under its service names. It is
- * not the snap. `microk8s` and `snap` are scripts that simulate the commands that recovery procedures use, and no
- * kubelet runs (docs/reference/platforms/microk8s.md).
- * @throws DrillError `usage` for an unknown option, or if `k8sDqlite` is not an executable file.
+ * A MicroK8s control plane. By default, it is a model: real dqlite, kine and kube-apiserver, at MicroK8s' paths and under
+ * its service names. `microk8s` and `snap` are then scripts that simulate the commands that recovery procedures use, and
+ * no kubelet runs (docs/reference/platforms/microk8s.md).
+ * @throws DrillError `usage` for an unknown option, or if the file of `snap` or `base` is missing.
  * @example
  * microk8s();
  */
 export function microk8s(options: MicroK8sOptions = {}): Platform {
+  const snapFile = fileIn(folderOfCaller(), "Get it with `snap download`.").optional();
   const shape = {
     members: MEMBER_COUNT_SCHEMA.optional(),
     workloadKind: WORKLOAD_KIND_SCHEMA,
     diskBytes: DISK_BYTES_SCHEMA,
-    k8sDqlite: fileIn(folderOfCaller()).optional(),
+    snap: snapFile,
+    base: snapFile,
   };
-  const { diskBytes, k8sDqlite, members = 3, workloadKind = "objects" } = parseOptions("microk8s", options, shape);
+  const { base, diskBytes, members = 3, snap, workloadKind = "objects" } = parseOptions("microk8s", options, shape);
 
-  if (k8sDqlite !== undefined && workloadKind === "keys") {
-    const message = 'microk8s: k8sDqlite needs API servers as its clients. Remove workloadKind: "keys".';
-    throw new DrillError("usage", "define platform", message);
+  if ((snap === undefined) !== (base === undefined)) throw badOption("pass both snap and base, or neither.");
+  if (snap !== undefined && workloadKind === "keys") {
+    throw badOption('the snap always runs Kubernetes. Remove workloadKind: "keys".');
   }
 
   // `snap remove` deletes /var/snap/microk8s, so that folder cannot be the mount point.
@@ -94,13 +99,12 @@ export function microk8s(options: MicroK8sOptions = {}): Platform {
     });
   }
 
-  const datastore = datastoreOf(k8sDqlite);
-  return definePlatform({
+  const model = definePlatform({
     ...common,
     name: "microk8s",
-    standIns: [...datastore.standIns, "no kubelets or pods"],
+    standIns: ["scripts for the snap", "kine for k8s-dqlite", "no kubelets or pods"],
     member: { ...member, apiServer: { service: API_SERVICE } },
-    programs: { ...PROGRAMS, ...datastore.programs, "kube-apiserver": "built-in", kubectl: "built-in" },
+    programs: { ...PROGRAMS, "kine-dqlite": "built-in", "kube-apiserver": "built-in", kubectl: "built-in" },
     commands: COMMANDS_WITH_KUBERNETES,
     settings: {
       // Each write or probe adds 20 kB to dqlite's Raft log. At these low rates, the log's first 8 MiB file is not yet
@@ -113,23 +117,31 @@ export function microk8s(options: MicroK8sOptions = {}): Platform {
     },
     install: installWithKubernetes,
     setup: setUpKubernetes,
+    withSnap: withRealSnap,
   });
+  return snap === undefined || base === undefined ? model : withRealSnap(model, { snap, base });
 }
 
-/** The program that runs as k8s-dqlite, and how the verdict describes it. */
-function datastoreOf(ownFile: string | undefined): { programs: Platform["programs"]; standIns: string[] } {
-  if (ownFile === undefined) {
-    return { programs: { "kine-dqlite": "built-in" }, standIns: ["scripts for the snap", "kine for k8s-dqlite"] };
-  }
+function withRealSnap(platform: Platform, files: SnapFiles): Platform {
+  const real = fieldsOfRealSnap(files);
 
-  return {
-    programs: { "k8s-dqlite": { file: ownFile } },
-    standIns: [`scripts for the snap, which run your own k8s-dqlite (${ownFile})`],
-  };
+  const isModel = platform.setup === setUpKubernetes && platform.install === installWithKubernetes;
+  const isReal = platform.setup === real.setup && platform.install === real.install;
+  if (!isModel && !isReal) {
+    throw badOption("--with snap= would replace this drill's own setup. Pass snap and base to microk8s() instead.");
+  }
+  return definePlatform({ ...platform, ...real });
+}
+
+function badOption(message: string): DrillError {
+  return new DrillError("usage", "define platform", `microk8s: ${message}`);
 }
 
 async function installSnap(node: Machine): Promise<void> {
-  await node.write(unitFileOf(DQLITE_SERVICE), snapUnit(DQLITE_SERVICE, `${SNAP}/run-service.sh k8s-dqlite`));
+  await addAdministrator(node);
+
+  const unit = snapUnit(DQLITE_SERVICE, `${SNAP}/run-service.sh k8s-dqlite`, RESTART_SECONDS.datastore);
+  await node.write(unitFileOf(DQLITE_SERVICE), unit);
   await node.copy(new URL("snap", import.meta.url), SNAP);
 
   // The files' modes depend on how Drillbook was installed.
@@ -137,8 +149,7 @@ async function installSnap(node: Machine): Promise<void> {
 }
 
 async function installWithKubernetes(node: Machine): Promise<void> {
-  // Restart on failure: an API server exits if dqlite has no quorum yet, as on the first node to be started again.
-  const unit = snapUnit(API_SERVICE, `${SNAP}/run-service.sh kube-apiserver`, "on-failure");
+  const unit = snapUnit(API_SERVICE, `${SNAP}/run-service.sh kube-apiserver`, RESTART_SECONDS.apiServer);
   await node.write(unitFileOf(API_SERVICE), unit);
   await node.run(`mkdir -p ${SNAP}; ln -s /usr/local/bin/kubectl ${SNAP}/`);
 
@@ -159,9 +170,5 @@ async function formCluster(context: SetupContext): Promise<Access> {
 
 async function setUpKubernetes(context: SetupContext): Promise<Access> {
   await formCluster(context);
-
-  const first = context.node("n1");
-  const config = await first.read(KUBECONFIG);
-  await context.workstation.write("/root/.kube/config", config.replace("127.0.0.1", first.address), 0o600);
-  return { api: parseKubeconfig(config) };
+  return shareKubeconfig(context);
 }

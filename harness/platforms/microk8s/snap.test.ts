@@ -166,7 +166,7 @@ describe("the cluster agent", () => {
 });
 
 test.each([
-  ["microk8s leave", /^20 microk8s leave$/m],
+  ["microk8s leave", /^50 microk8s leave$/m],
   ["snap remove microk8s", /^15 snap remove$/m],
   ["microk8s start", /^\d+ microk8s start without a quorum$/m],
 ])("reports the wait that `%s` omits", (command, report) => {

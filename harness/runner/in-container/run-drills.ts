@@ -47,7 +47,7 @@ export async function runSeries<Name extends "rto" | "sizes">(
 
 async function inputsOf(
   loadDrills: () => Promise<readonly DrillSummary[]>,
-  { data, image, load, out, runbook, substrate }: RunOptions,
+  { data, image, load, out, runbook, substrate, with: { base, snap } = {} }: RunOptions,
   cwd: string,
 ): Promise<Omit<TaskJob<TaskName>, "task" | "request">> {
   const mode = imageMode(image);
@@ -62,7 +62,7 @@ async function inputsOf(
   const packages = substrate === "docker" ? [] : unique(drills.flatMap((drill) => drill.packages ?? []));
   if (executionMode?.kind === "direct" && packages.length === 0) return { image: false, needs: {} };
 
-  const paths = [data, load, ...drills.flatMap(({ file, files = [] }) => [file, ...files])];
+  const paths = [data, load, snap, base, ...drills.flatMap(({ file, files = [] }) => [file, ...files])];
   if (runbook !== undefined) {
     const { filesOfRunbook } = await import("../load/drill-inputs.ts");
     paths.push(...filesOfRunbook(resolve(cwd, runbook)));

@@ -14,7 +14,15 @@ export function filesOfDrill(entry: CatalogueEntry, drill: Drill): readonly stri
   const { backup, load, platform } = drill;
   const programFiles = Object.values(ownProgramsOf(platform)).flatMap((own) => ("file" in own ? String(own.file) : []));
   const chartFiles = platform.kind?.charts?.flatMap(filesOfChart) ?? [];
-  const names = [backup?.file, load?.k6, platform.data?.snapshot, ...programFiles, ...chartFiles];
+  const names = [
+    backup?.file,
+    load?.k6,
+    platform.data?.snapshot,
+    platform.snap?.snap,
+    platform.snap?.base,
+    ...programFiles,
+    ...chartFiles,
+  ];
   const files = names.filter((name) => name !== undefined).map((name) => resolve(dirname(entry.file), name));
 
   return drill.runbook === null ? files : [...files, ...filesOfRunbook(runbookFileOf(entry, drill))];

@@ -32,9 +32,13 @@ test.each([
 
 test("hides the backup's path and paths outside the project", () => {
   const project = writeFiles({});
-  const options = { data: join(project, "customer.db"), load: "/home/a/load.js", with: { etcd: "/home/a/etcd" } };
+  const options = {
+    data: join(project, "customer.db"),
+    load: "/home/a/load.js",
+    with: { snap: "/home/a/microk8s.snap" },
+  };
 
-  expect(originIn(project, options).rerunCommand).toMatch(/--seed 7 --data PATH --load PATH --with etcd=PATH$/);
+  expect(originIn(project, options).rerunCommand).toMatch(/--seed 7 --data PATH --load PATH --with snap=PATH$/);
 });
 
 test("names no commit for a checkout of another version", () => {

@@ -1,7 +1,8 @@
 /** Finds what the ledger needs so that somebody can repeat the run. */
-import { isAbsolute, resolve } from "node:path";
+import { resolve } from "node:path";
 import { isInside, tryOr } from "../../core/index.ts";
 import type { LedgerHeader } from "../../ledger/index.ts";
+import { mapSnapFiles } from "../with-values.ts";
 import { hasUncommittedChanges, headCommitOf } from "../git/changes.ts";
 import type { RunRequest } from "../request.ts";
 import { rerunCommandOf } from "./rerun-command.ts";
@@ -26,11 +27,7 @@ function withoutPrivatePaths(request: RunRequest, cwd: string): RunRequest {
   const hiddenFile = resolve(cwd, HIDDEN_PATH);
   const isLoadOutside = load !== undefined && !isInside(cwd, load);
 
-  const programs: Record<string, string> = {};
-  for (const [program, version] of Object.entries(request.with ?? {})) {
-    const isPrivate = isAbsolute(version) || !isInside(cwd, resolve(cwd, version));
-    programs[program] = isPrivate ? HIDDEN_PATH : version;
-  }
+  const values = mapSnapFiles(request.with ?? {}, (file) => (isInside(cwd, file) ? file : hiddenFile));
 
-  return { ...request, data: data && hiddenFile, load: isLoadOutside ? hiddenFile : load, with: programs };
+  return { ...request, data: data && hiddenFile, load: isLoadOutside ? hiddenFile : load, with: values };
 }

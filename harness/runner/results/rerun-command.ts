@@ -1,5 +1,6 @@
 import { relative } from "node:path";
 import { isInside, pathForDisplay, PROGRAM, shellQuote } from "../../core/index.ts";
+import { mapSnapFiles } from "../with-values.ts";
 import { availableDrills } from "../load/catalogue.ts";
 import type { RunRequest } from "../request.ts";
 
@@ -20,7 +21,9 @@ export function rerunCommandOf(request: RunRequest, cwd: string): string | undef
   for (const [flag, path] of Object.entries({ runbook, data, load })) {
     if (path !== undefined) args.push(`--${flag}`, pathForDisplay(path, cwd));
   }
-  for (const [program, version] of Object.entries(request.with ?? {})) args.push("--with", `${program}=${version}`);
+
+  const values = mapSnapFiles(request.with ?? {}, (file) => pathForDisplay(file, cwd));
+  for (const [name, value] of Object.entries(values)) args.push("--with", `${name}=${value}`);
 
   if (member !== undefined) args.push("--member", member);
   if (size !== undefined) args.push("--size", String(size));

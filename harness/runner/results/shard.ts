@@ -44,8 +44,9 @@ function digestOf(value: unknown): string {
 
 /** Also covers the files that git does not track. */
 async function digestOfDrills(drills: readonly DrillSummary[], options: RunOptions, cwd: string): Promise<string> {
-  const [runbook, data, load] = [options.runbook, options.data, options.load].map((path) => path && resolve(cwd, path));
-  const paths = [runbook, data, load].filter((path) => path !== undefined);
+  const runbook = options.runbook && resolve(cwd, options.runbook);
+  const { base, snap } = options.with ?? {};
+  const paths = [runbook, options.data, options.load, snap, base].flatMap((path) => (path ? resolve(cwd, path) : []));
 
   // Drillbook's version stands for the files of its built-in drills.
   const ownDrills = drills.filter(({ file }) => runbook !== undefined || !isInside(SCENARIOS_DIR, file));

@@ -1,8 +1,10 @@
 /** Finds or builds what a worker has asked for. In its namespaces, the worker has no network. */
 import { messageOf, unique } from "../../core/index.ts";
+import { versionsIn } from "../with-values.ts";
 import {
   resolvePrograms,
   resolveProgramsWithPackages,
+  unpackSnaps,
   type ResolvedProgram,
   type ResolveOptions,
 } from "../../sandbox/programs/index.ts";
@@ -26,7 +28,8 @@ export async function prepareStartPayload(
   // The worker has just read the runbook. Fetching the programs can take minutes.
   const origin = findOrigin(request, session.cwd);
 
-  const versions = { ...ready.versions, ...request.with };
+  const versions = { ...ready.versions, ...versionsIn(request.with) };
+  const snaps = ready.snap && (await unpackSnaps(ready.snap, fetchOptions));
   const chartImages = await checkCharts(ready, { ...fetchOptions, versions });
   const images = unique([...(ready.images ?? []), ...chartImages]);
 
@@ -49,7 +52,7 @@ export async function prepareStartPayload(
   const load = await checkLoad(ready, programs, signal);
   const hasShells = request.debug || request.keep || request.practice;
   const busybox = hasShells ? await findBusybox(fetchOptions) : undefined;
-  return { programs, ansiblePackages, chartImages, load, data, busybox, origin, ...hostSetup };
+  return { programs, ansiblePackages, chartImages, snaps, load, data, busybox, origin, ...hostSetup };
 }
 
 /** A shell is of use without it, so its lack stops no drill. */

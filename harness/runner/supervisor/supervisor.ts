@@ -3,6 +3,7 @@ import { addAbortListener } from "node:events";
 import { DrillError, formatMs, messageOf, runSecrets, type Clock } from "../../core/index.ts";
 import { RunFilter } from "../../ledger/index.ts";
 import { privateEvidenceDirOf, registerRun, removeOnClose, workDirOf } from "../../sandbox/machine/index.ts";
+import { versionsIn } from "../with-values.ts";
 import type { PinnedUrl } from "../../runbook/index.ts";
 import { historyDir, MultipleCasesError } from "../load/catalogue.ts";
 import { requireUsableDisks } from "../disks.ts";
@@ -109,7 +110,7 @@ function announce(request: RunRequest, ready: MessageOf<"ready">, { cwd, events 
     seed,
     control,
     runbookKind: ready.runbookKind,
-    versions: { ...Object.fromEntries(pinned), ...request.with },
+    versions: { ...Object.fromEntries(pinned), ...versionsIn(request.with) },
     usualDurationMs: usualDurationMs(drill.id, out, historyDir(cwd)),
   });
 }

@@ -2,6 +2,7 @@
 import { formatMs, listOf, printable, printableLines } from "../../core/index.ts";
 import {
   describeBlastRadius,
+  KUBEADM_CHECK_IDS,
   KUBERNETES_CHECK_IDS,
   mapHostNames,
   type EntryOf,
@@ -58,6 +59,7 @@ const AWAITED_BY_CHECK: Readonly<Record<KubernetesCheckId, string>> = {
   "api-caches-current": "the API server caches",
   "objects-intact": "the restored objects",
   "credentials-accepted": "existing credentials to be accepted",
+  "controllers-act": "the controllers, the scheduler and the kubelets",
 };
 
 interface ProgressOptions {
@@ -317,9 +319,7 @@ function describeAwaited(checks: ReadonlySet<KubernetesCheckId>): string | undef
   if (labels.length === 0) return undefined;
 
   // Until the API answers, no check holds.
-  return labels.length === KUBERNETES_CHECK_IDS.length
-    ? "Waiting for Kubernetes' API"
-    : `Waiting for ${listOf(labels)}`;
+  return labels.length === KUBEADM_CHECK_IDS.length ? "Waiting for Kubernetes' API" : `Waiting for ${listOf(labels)}`;
 }
 
 function describeTime(elapsedMs: number, usualMs: number | undefined): string {

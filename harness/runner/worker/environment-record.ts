@@ -8,9 +8,11 @@ import type { StartPayload } from "./messages.ts";
 
 /** Describes the host, the programs and the node image for the ledger header. */
 export function environmentRecord(
-  { image, packages = [], programs }: Pick<StartPayload, "image" | "packages" | "programs">,
+  { image, packages = [], programs, snaps = [] }: Pick<StartPayload, "image" | "packages" | "programs" | "snaps">,
   isolationInfo: Pick<EnvironmentRecord, "isolation" | "absentCapabilities">,
 ): EnvironmentRecord {
+  const snapRecords = snaps.map(({ name, sha256, version }) => ({ name, version, source: "file", sha256 }));
+
   return {
     drillbook: drillbookVersion(),
     host: process.env["DRILLBOOK_HOST_NAME"] || hostname(),
@@ -22,7 +24,7 @@ export function environmentRecord(
     memoryBytes: totalmem(),
     ...isolationInfo,
     // The records have no paths, so that the host's paths stay out of the ledger.
-    programs: [...programRecords(programs), ...(image === null ? [] : [image])],
+    programs: [...programRecords(programs), ...snapRecords, ...(image === null ? [] : [image])],
     ...(packages.length > 0 && { packages }),
   };
 }

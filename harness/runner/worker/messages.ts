@@ -5,7 +5,13 @@ import type { Pause } from "../../drill/debug/pause.ts";
 import type { InterventionChoice, LedgerHeader, RunbookKind } from "../../ledger/index.ts";
 import type { PinnedUrl } from "../../runbook/index.ts";
 import type { HostSetup } from "../../sandbox/machine/index.ts";
-import type { AnsibleRequirements, OwnProgram, ResolvedProgram } from "../../sandbox/programs/index.ts";
+import type {
+  AnsibleRequirements,
+  OwnProgram,
+  ResolvedProgram,
+  Snap,
+  UnpackedSnap,
+} from "../../sandbox/programs/index.ts";
 import type { LoadScript } from "../../drill/workload/index.ts";
 import type { ProgressEntry } from "../progress-entry.ts";
 import type { CheckedData } from "../supervisor/start-data.ts";
@@ -19,6 +25,8 @@ export interface StartPayload extends HostSetup {
   readonly load: LoadScript | null;
   /** The images that the platform's Helm charts use. */
   readonly chartImages?: readonly string[] | undefined;
+  /** The platform's snap and its base. */
+  readonly snaps?: readonly UnpackedSnap[] | undefined;
   readonly data?: CheckedData | undefined;
   /** The path of the editor and pager for the user's shells. It is not among the `programs`, which a runbook gets. */
   readonly busybox?: string | undefined;
@@ -48,6 +56,7 @@ export type MessageFromWorker =
       /** The site's Debian packages. */
       readonly packages?: readonly string[] | undefined;
       readonly charts?: readonly HelmChart[] | undefined;
+      readonly snap?: Snap | undefined;
       readonly ownPrograms?: Readonly<Record<string, OwnProgram>> | undefined;
       readonly ansible?: AnsibleRequirements | undefined;
       readonly flags?: readonly string[] | undefined;

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { definePlatform, withVersions } from "../../sandbox/cluster/index.ts";
+import { definePlatform, withSnapFiles, withVersions } from "../../sandbox/cluster/index.ts";
 import {
   badInput,
   warningList,
@@ -67,7 +67,7 @@ export async function prepareRun(request: RunRequest): Promise<PreparedRun> {
   const loadedDrill = withRequestedData(await loadDrill(request.drill), request);
   refuseDataForNewCluster(loadedDrill);
 
-  const platform = withVersions(loadedDrill.platform, request.with);
+  const platform = withVersions(withSnapFiles(loadedDrill.platform, request.with), request.with);
   const declaredDrill = { ...withRequestedMember(loadedDrill, request), platform, file: request.drill.file };
   const isCustomRecovery = request.runbook !== undefined || request.practice === true;
   const runbookKind = runbookKindOf(declaredDrill, request.runbookKind, isCustomRecovery);

@@ -56,7 +56,7 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   const { runbook, runbookKind } = prepared;
 
   const drillWithImages = withImitatedImages(withChartImages(prepared.drill, payload), payload);
-  const drill = withPreparedData(drillWithImages, payload);
+  const drill = withPreparedData(withSnapNamed(drillWithImages, payload), payload);
   const settings = requestedSettings(drill, request);
   const control = controlSpec(drill, request.control, request.pastRecovery);
   const specOptions = { settings, control, runbookKind, load, runbook, isPractice: request.practice };
@@ -136,7 +136,7 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
     ledger,
     versions: request.with,
     ansiblePackages: payload.ansiblePackages,
-    startCluster,
+    startCluster: async (platform, options) => startCluster(platform, { ...options, snaps: payload.snaps }),
     openSubstrate: async () =>
       substrate.open({ engine, image, run, recorder: ledger, allowOutside: drill.allowOutside }),
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
@@ -168,6 +168,15 @@ function withImitatedImages(drill: Drill, { imitatedImages = [] }: StartPayload)
   const namesWithoutDigest = imitatedImages.map((image) => image.split("@")[0]);
   const imitations = namesWithoutDigest.map((name) => `an imitation of the image ${name}`);
   const standIns = [...(drill.platform.standIns ?? []), ...imitations];
+  return { ...drill, platform: { ...drill.platform, standIns } };
+}
+
+/** The snap's version is known only once the supervisor has read its file. */
+function withSnapNamed(drill: Drill, { snaps: [snap] = [] }: StartPayload): Drill {
+  if (snap === undefined) return drill;
+
+  const description = `the snap ${snap.name} ${snap.version} (SHA-256 ${snap.sha256.slice(0, 12)}) runs without snapd or pods`;
+  const standIns = [...(drill.platform.standIns ?? []), description];
   return { ...drill, platform: { ...drill.platform, standIns } };
 }
 

@@ -127,6 +127,7 @@ function readyMessageOf({ drill, load, runbook, runbookKind }: PreparedRun): Mes
     nestedDocker: requiredCapabilities(platform).includes("own-engines"),
     images: requiredImages(platform),
     charts: platform.kind?.charts,
+    snap: platform.snap,
     runbookKind,
   };
 }

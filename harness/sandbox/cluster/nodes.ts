@@ -2,6 +2,7 @@
 import type { RunContext } from "../../core/index.ts";
 import type { EntryOf, Recorder } from "../../ledger/index.ts";
 import type { Machine, MachineDriver, NodeDriver, ShellProcess, StartListener, Substrate } from "../machine/index.ts";
+import type { UnpackedSnap } from "../programs/index.ts";
 import { nodeNamed, type ClusterNode, type Ports, type Store } from "../store/index.ts";
 import { nodeNamesOf } from "./features.ts";
 import { machineOf } from "./machine-of.ts";
@@ -23,6 +24,8 @@ export interface ClusterStartOptions {
   readonly recorder: Recorder;
   /** Paths of the required programs, by name. */
   readonly programs: Readonly<Record<string, string>>;
+  /** The platform's snap and its base. Default: none. */
+  readonly snaps?: readonly UnpackedSnap[] | undefined;
 }
 
 export interface NodeRequest extends ClusterStartOptions {

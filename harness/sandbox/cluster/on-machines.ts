@@ -1,5 +1,12 @@
 /** Members that run as systemd services or as Docker containers, each on a machine of its own. */
-import { serviceCgroupSuffix, withMemberContainers, type Machine, type NodeDriver } from "../machine/index.ts";
+import type { Actor } from "../../ledger/index.ts";
+import {
+  serviceCgroupSuffix,
+  withMemberContainers,
+  type Machine,
+  type MachineOptions,
+  type NodeDriver,
+} from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { nodeNamesOf } from "./features.ts";
 import { machineOf } from "./machine-of.ts";
@@ -9,23 +16,23 @@ import type { Platform, RunsAsContainer, RunsAsService } from "./platform.ts";
 type Install = (machine: Machine) => Promise<void>;
 
 export async function onMachines(request: NodeRequest): Promise<Nodes> {
-  const { groups, platform, programs, substrate } = request;
+  const { groups, platform, substrate } = request;
   const install = queuedInstall(platform);
 
   const pendingNodes = groups.flatMap((group) =>
     nodeNamesOf(group).map(async (name) => createNode(name, group, request, install)),
   );
-  const pendingWorkstation = substrate.createWorkstation({
-    name: "workstation",
-    programs,
-    addresses: platform.addresses,
-    files: platform.files,
-  });
+  const pendingWorkstation = substrate.createWorkstation(machineOptionsOf("workstation", request));
 
   // After an error, let the other machines finish booting before the teardown.
   await Promise.allSettled([...pendingNodes, pendingWorkstation]);
   const nodes = await Promise.all(pendingNodes);
   return { nodes, machines: nodes, workstation: await pendingWorkstation };
+}
+
+function machineOptionsOf(name: string, { platform, programs, snaps = [] }: NodeRequest): MachineOptions {
+  const readOnlyFolders = Object.fromEntries(snaps.map((snap) => [`/snap/${snap.name}/x1`, snap.folder]));
+  return { name, programs, readOnlyFolders, addresses: platform.addresses, files: platform.files };
 }
 
 /** Prepares one machine at a time. In parallel, RKE's image builds stalled the harness for up to 0.6 s. */
@@ -45,17 +52,14 @@ async function createNode(
   request: NodeRequest,
   install: Install,
 ): Promise<ClusterNode> {
-  const { cleanup, onStart, platform, programs, run, substrate } = request;
+  const { cleanup, onStart, platform, run, substrate } = request;
   const { member, recorder } = group;
   const runsAs = member.runsAs as RunsAsContainer | RunsAsService;
   const hasDocker = "container" in runsAs;
 
   const disk = member.disk?.bytes === undefined ? undefined : { path: member.disk.path, sizeBytes: member.disk.bytes };
   const bare = await substrate.createNode({
-    name,
-    programs,
-    addresses: platform.addresses,
-    files: platform.files,
+    ...machineOptionsOf(name, request),
     recorder,
     hasDocker,
     disk,
@@ -64,12 +68,17 @@ async function createNode(
   });
   const watched = hasDocker ? cleanup.use(withMemberContainers(bare, { ...runsAs, recorder, run, onStart })) : bare;
 
-  const prepare = async (): Promise<void> => install(machineOf(bare, run, node.peerUrl));
+  const prepare = async (actor: Actor): Promise<void> => {
+    // An installation may start services.
+    await using _starts = bare.attributeShellsTo?.(actor);
+    await install(machineOf(bare, run, node.peerUrl));
+  };
   const driver: NodeDriver = {
     ...watched,
     installMachine: async () => {
       await watched.installMachine();
-      await prepare();
+      // Only a fault replaces a machine.
+      await prepare("fault");
     },
   };
 
@@ -78,7 +87,7 @@ async function createNode(
     : { process: runsAs.service, processTag: serviceCgroupSuffix(run.runId, name, runsAs.service) };
   const node = clusterNode(request, group, driver, processFields);
 
-  await prepare();
+  await prepare("harness");
   await node.export(ownVariablesOf(node));
   return node;
 }

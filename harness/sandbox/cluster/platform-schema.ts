@@ -156,6 +156,8 @@ export const PLATFORM_SCHEMA: z.ZodType = z
     etcdFlags: z.array(text),
     files: z.array(path),
     data: z.strictObject({ snapshot: path, gigabytes: z.number().nonnegative() }).partial(),
+    snap: z.strictObject({ name, snap: path, base: path }),
+    withSnap: FUNCTION_SCHEMA,
     install: FUNCTION_SCHEMA,
     setup: FUNCTION_SCHEMA,
     inventory: FUNCTION_SCHEMA,

@@ -2,7 +2,7 @@
 import type { Machine } from "../machine/index.ts";
 import type { Site } from "../site/index.ts";
 import type { Credentials, StoreName, ClusterSettings } from "../store/index.ts";
-import type { OwnProgram } from "../programs/index.ts";
+import type { OwnProgram, Snap, SnapFiles } from "../programs/index.ts";
 
 /** How a cluster is set up, and how its members run. Create one with `definePlatform`. */
 export interface Platform {
@@ -66,6 +66,16 @@ export interface Platform {
    * enough) and restore `context.snapshot` in `setup`. Default: initial data is not supported.
    */
   readonly data?: StartData | undefined;
+  /**
+   * Experimental. A classic snap and its base, which each machine gets read-only at /snap/NAME/x1. `install` must do
+   * the rest of snapd's work. The recovery then lasts until a Kubernetes controller acts. Default: none.
+   */
+  readonly snap?: Snap | undefined;
+  /**
+   * Returns `platform`, which is this one or a modified copy, on the files of `--with snap=FILE --with base=FILE`.
+   * Default: those flags are refused.
+   */
+  readonly withSnap?: ((platform: Platform, files: SnapFiles) => Platform) | undefined;
   /** Prepares an empty machine, as your base image would. Runs before `setup`, and on each replacement machine. */
   readonly install?: ((node: Machine) => Promise<unknown>) | undefined;
   /** Configures and starts the members. Drillbook then waits until they are healthy. If it throws, the run is broken. */

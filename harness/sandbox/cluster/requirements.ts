@@ -61,6 +61,22 @@ export function withVersions(platform: Platform, versions: Readonly<Record<strin
   return { ...platform, kind: { ...platform.kind, version } };
 }
 
+/**
+ * Applies the files of `--with`, whose paths are absolute, to a platform.
+ * @throws DrillError `usage` if one of the two is missing, or the platform runs no snap.
+ */
+export function withSnapFiles(platform: Platform, { base, snap }: Readonly<Record<string, string>> = {}): Platform {
+  if (snap === undefined && base === undefined) return platform;
+
+  if (platform.withSnap === undefined) {
+    throw badInput(`${platform.name} cannot run a snap. --with snap= needs a drill on microk8s() with Kubernetes.`);
+  }
+  if (snap === undefined || base === undefined) {
+    throw badInput("Pass both --with snap=FILE and --with base=FILE. The base is a snap such as core22.");
+  }
+  return platform.withSnap(platform, { snap, base });
+}
+
 /** On kind, kubectl and etcd's tools must fit the servers. */
 function versionsOnKind({ kind, member, programs }: Platform): Record<string, string> {
   const kubernetes = kind?.version ?? DEFAULT_KUBERNETES;

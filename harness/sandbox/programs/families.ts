@@ -406,6 +406,22 @@ const BUSYBOX: ProgramGroup = {
   debian: { release: "trixie", reason: "it needs no library", packages: ["busybox-static"], libraries: [] },
 };
 
+/** The tools for SquashFS, the format of a snap. */
+const SQUASHFS: ProgramGroup = {
+  name: "squashfs-tools",
+  programs: ["unsquashfs", "mksquashfs"].map((name) => ({ name, versionArguments: ["-help"] })),
+  minimum: { version: "4.5.1", reason: "with older ones, an archive can write outside its directory (CVE-2021-41072)" },
+  // Never from PATH: Ubuntu 22.04 has 4.5, and a distribution may build them without the compression of a snap.
+  sources: ["debian"],
+  isOptional: true,
+  debian: {
+    release: "bookworm",
+    reason: "its programs run on most distributions",
+    packages: ["squashfs-tools"],
+    libraries: ["liblzo2-2", "liblz4-1"],
+  },
+};
+
 /** All external programs that Drillbook can provide, grouped by project. */
 export const PROGRAM_GROUPS: readonly ProgramGroup[] = [
   ETCD,
@@ -426,4 +442,5 @@ export const PROGRAM_GROUPS: readonly ProgramGroup[] = [
   OPENSSH,
   SUDO,
   BUSYBOX,
+  SQUASHFS,
 ];

@@ -40,3 +40,5 @@ export {
   requirePackagesOfImage,
   surveyLocalPackages,
 } from "./site-packages.ts";
+export type { Snap, SnapFiles, UnpackedSnap } from "./snaps.ts";
+export { unpackSnaps } from "./snaps.ts";

@@ -28,6 +28,8 @@ export const crashThenLoseMachine: Fault = defineFault({
   inject: async ({ lost, stale }, { countWrites, run }) => {
     using writes = countWrites();
     await killAll([stale]);
+    // Otherwise systemd would restart it, and it would catch up.
+    await stale.run(`systemctl stop ${stale.process}`);
 
     const killedAtMs = run.clock.nowMs();
     await waitUntil(run, WRITES_TIMEOUT_MS, () => writes.putsSentSince(killedAtMs) >= MISSED_WRITES);

@@ -21,6 +21,8 @@ export default defineCases(COPY_FROM_GOOD_NODE, {
     title: "MicroK8s is down, and the runbook leaves the stale node's open log segments in place",
     proves: "that leftover open segments cause data loss, and that emptying the data directory first prevents it",
     fault: fallBehind({ ...ALL_KILLED, othersStopMode: "stopped" }),
+    // As in the forum's procedure. This selects the node that stopped cleanly, whose archive has no open segment.
+    roles: goodAndBehindRoles("names"),
     variant: { leftovers: "stay", order: "second" },
     expected: STALE_ENTRIES_WIN,
   },

@@ -1,16 +1,15 @@
 import { formatMs } from "../../../core/index.ts";
 import { entriesOf, type StepEntry } from "../../../ledger/index.ts";
+import { recoveredAtMsOf } from "../../measure/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 
 /** Blames a missed RTO on the line that took most of the time, if one did. */
 export function tooSlow({ ledger, summaryOf, timeline }: FailedRun): Diagnosis | undefined {
-  const { applicationBackAtMs, injectedAtMs, podServedAtMs, steadyAgainSinceMs } = timeline;
-  if (injectedAtMs === null || steadyAgainSinceMs === null || podServedAtMs === null) return undefined;
-
+  const { injectedAtMs } = timeline;
+  const endMs = recoveredAtMsOf(timeline);
   const summary = summaryOf("recovery-time-within-objective");
-  if (applicationBackAtMs === null || summary === undefined) return undefined;
+  if (injectedAtMs === null || endMs === null || summary === undefined) return undefined;
 
-  const endMs = Math.max(steadyAgainSinceMs, podServedAtMs ?? 0, applicationBackAtMs ?? 0);
   const steps = entriesOf(ledger, "step").filter(({ part }) => part === "recovery");
 
   for (const stepsOfLine of Map.groupBy(steps, ({ file, line }) => `${file}:${line}`).values()) {

@@ -65,6 +65,14 @@ export const KUBERNETES_CHECKS = {
     source: "https://kubernetes.io/docs/setup/best-practices/certificates/",
     needsOldCluster: true,
   }),
+  "controllers-act": kubernetesCheck({
+    proves: "A controller acts on a new Deployment, and the scheduler and each kubelet renew their leases.",
+    reason:
+      "After an outage, MicroK8s reports that it is running a minute before its controllers have a leader again. Until then, no pod is replaced.",
+    source: "https://kubernetes.io/docs/concepts/architecture/leases/#leader-election",
+    causes: ["recovery-time-within-objective"],
+    parameters: ({ controllersWithinMs }) => parametersOf(controllersWithinMs),
+  }),
 } satisfies Pick<Checks, KubernetesCheckId>;
 
 /** A failure is excused only if the host was overloaded during the last tries. */
@@ -162,9 +170,10 @@ function kubernetesCheck(
       if (last?.holds === true) {
         if (last.atMs >= oldRevisionPassedAtMs(ledger)) return inconclusive(HELD_TOO_LATE);
 
-        const ofShop = id === "services-routed" ? judgeShop(evidence, withinMs) : undefined;
-        const result = ofShop ?? heldResult(evidence, fields.proves, last.staleNodes);
-        return id === "services-routed" ? withEarlierStrandedPods(result, evidence) : result;
+        const held = heldResult(evidence, fields.proves, last.staleNodes);
+        if (id !== "services-routed") return held;
+
+        return withEarlierStrandedPods(judgeShop(evidence, withinMs) ?? held, evidence);
       }
 
       const isApiBack = timeline.steadyAgainSinceMs !== null;

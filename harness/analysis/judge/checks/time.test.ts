@@ -126,6 +126,21 @@ describe("with omitted waits", () => {
     expect(measurements.recoveryTimeMs).toEqual(judge(healthy).measurements.recoveryTimeMs);
   });
 
+  test.for([
+    { durationMs: 1000, expected: [] },
+    { durationMs: 70_000, expected: ["controllers"] },
+  ])("counts a background wait of $durationMs ms only as far as it outlasts the rest", ({ durationMs, expected }) => {
+    const fields = { atMs: AT.readBack, node: "n1", startMs: AT.runbookStarted, durationMs };
+    const wait = { kind: "omitted-wait", ...fields, name: "controllers", isInBackground: true } as const;
+    const { measurements, omittedWaits = [], timeline } = judge(withEntries(withWaitsAt(AT.lastAction), [wait]));
+
+    const assumedMs = omittedWaits.reduce((sum, { totalMs }) => sum + totalMs, 0);
+    const measuredEndMs = (timeline.injectedAtMs ?? NaN) + (measurements.recoveryTimeMs.high ?? NaN);
+
+    expect(omittedWaits.map(({ name }) => name)).toEqual(["join", ...expected]);
+    expect(measuredEndMs + assumedMs).toBe(Math.max(measuredEndMs + 10_000, AT.runbookStarted + durationMs));
+  });
+
   test("ignores those before the fault and after the recovery", () => {
     expect(judge(withWaitsAt(AT.workload, AT.readBack)).omittedWaits).toBeUndefined();
   });

@@ -14,6 +14,7 @@ import {
   type ServiceSpan,
   type WriteBucket,
 } from "../series.ts";
+import { waitsAfterControlPlane } from "../facts.ts";
 import { count, formatUpperBound, sinceFault, seconds, toStore } from "../format.ts";
 import { describeDowntime } from "../objectives.ts";
 import { applicationRowGroups } from "./application.ts";
@@ -161,11 +162,9 @@ function runbookRowGroup(ledger: Ledger, result: DrillResult, axis: TimeAxis): R
     ...milestoneRows("fault ended", timeline.faultEndedAtMs),
     ...stepRows(ledger, axis),
     ...milestoneRows(`writes${toStore(result)} possible again`, timeline.firstServiceAtMs),
-    ...milestoneRows(
-      "control plane healthy",
-      timeline.podServedAtMs === undefined ? null : timeline.steadyAgainSinceMs,
-    ),
+    ...milestoneRows("control plane healthy", waitsAfterControlPlane(timeline) ? timeline.steadyAgainSinceMs : null),
     ...milestoneRows("a new pod serves", timeline.podServedAtMs ?? null),
+    ...milestoneRows("a controller acts", timeline.controllerActedAtMs ?? null),
     ...milestoneRows("the application has its data", timeline.applicationBackAtMs ?? null),
   ].toSorted((a, b) => (a.bars[0]?.fromMs ?? 0) - (b.bars[0]?.fromMs ?? 0));
   return { title: "Steps", legend: { info: "succeeded", bad: "failed", warn: "event" }, rows };

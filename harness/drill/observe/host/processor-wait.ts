@@ -18,11 +18,15 @@ export function monitorCpuWait(
   let sinceMs = run.clock.nowMs();
 
   const subscription = ledger.subscribe((entry) => {
-    if (entry.kind !== "process" || memberServices?.includes(entry.process) === false) return;
+    if (entry.kind !== "process" && entry.kind !== "exec") return;
+    if (memberServices?.includes(entry.process) === false) return;
 
     const member = `${entry.node}/${entry.process}`;
-    if (entry.event === "started") pidsByMember.set(member, hostPids(entry.pid, basename(entry.command?.[0] ?? "")));
-    if (entry.event === "exited") pidsByMember.delete(member);
+    if (entry.kind === "exec" || entry.event === "started") {
+      pidsByMember.set(member, hostPids(entry.pid, basename(entry.command?.[0] ?? "")));
+    } else if (entry.event === "exited") {
+      pidsByMember.delete(member);
+    }
   });
 
   const recordSample = (): void => {

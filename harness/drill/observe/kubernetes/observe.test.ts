@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { KubernetesCheckId } from "../../../ledger/index.ts";
+import type { KubeadmCheckId } from "../../../ledger/index.ts";
 import { firstToAnswer, FRESH, list, pathOf, SCALED, SHOP, type ApiCall } from "./application.ts";
 import { OBSERVERS, type Scene } from "./observe.ts";
 
@@ -67,7 +67,7 @@ test("cannot judge the credentials when the server's certificate lacks the node'
 
 const SAMPLE = { shop: SHOP, retired: { ...SHOP, name: "retired" }, later: { ...SHOP, name: "later" } };
 
-async function problemsOf(check: KubernetesCheckId, scene: object): Promise<readonly string[]> {
+async function problemsOf(check: KubeadmCheckId, scene: object): Promise<readonly string[]> {
   const hostOf = (node: string): string => node;
   const { problems } = await OBSERVERS[check]({ sample: SAMPLE, hostOf, ...scene } as Scene);
   return problems;

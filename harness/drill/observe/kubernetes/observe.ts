@@ -3,7 +3,7 @@
  * makes a real request. An observer returns the problems that it finds, and throws if it cannot run its check.
  */
 import { commandFromFile, messageOf } from "../../../core/index.ts";
-import type { EntryOf, KubernetesCheckId } from "../../../ledger/index.ts";
+import type { EntryOf, KubeadmCheckId } from "../../../ledger/index.ts";
 import { currentHost, type ApiReply, type ClusterNode } from "../../../sandbox/store/index.ts";
 import {
   contentOf,
@@ -51,7 +51,7 @@ export interface Scene {
 /** What an observer saw. The check holds if there are no problems. */
 type Observation = Pick<EntryOf<"kubernetes-check">, "problems" | "reason">;
 
-export const OBSERVERS: Readonly<Record<KubernetesCheckId, (scene: Scene) => Promise<Observation>>> = {
+export const OBSERVERS: Readonly<Record<KubeadmCheckId, (scene: Scene) => Promise<Observation>>> = {
   "new-pods-run": observeNewPods,
   "services-routed": observeServices,
   "pods-match-api": observePods,

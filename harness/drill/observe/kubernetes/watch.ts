@@ -2,12 +2,7 @@
 import { addMembershipEvidence, NO_MEMBERSHIP_EVIDENCE, staysTooSmall } from "../../../analysis/measure/index.ts";
 import { hasFeature } from "../../../sandbox/cluster/index.ts";
 import { DrillError, formatMs, hostNameOf, memoize, messageOf, waitUntil } from "../../../core/index.ts";
-import {
-  CHECKS_NEEDING_PODS,
-  KUBERNETES_CHECK_IDS,
-  type EntryOf,
-  type KubernetesCheckId,
-} from "../../../ledger/index.ts";
+import { CHECKS_NEEDING_PODS, KUBEADM_CHECK_IDS, type EntryOf, type KubeadmCheckId } from "../../../ledger/index.ts";
 import type { ClusterNode } from "../../../sandbox/store/index.ts";
 import { currentMembers, withWorkers, type ObserverContext } from "../context.ts";
 import type { Observer, ServiceState } from "../observer.ts";
@@ -227,7 +222,7 @@ async function sceneOf(setup: Setup, required: readonly App[]): Promise<Scene> {
 
 type KubernetesTry = Pick<EntryOf<"kubernetes-check">, "holds" | "problems" | "reason">;
 
-async function tryCheck(check: KubernetesCheckId, scene: Scene): Promise<KubernetesTry> {
+async function tryCheck(check: KubeadmCheckId, scene: Scene): Promise<KubernetesTry> {
   try {
     const observation = await OBSERVERS[check](scene);
     return { holds: observation.problems.length === 0, ...observation };
@@ -236,11 +231,7 @@ async function tryCheck(check: KubernetesCheckId, scene: Scene): Promise<Kuberne
   }
 }
 
-async function awaitServing(
-  setup: Setup,
-  required: readonly App[],
-  checks: readonly KubernetesCheckId[],
-): Promise<void> {
+async function awaitServing(setup: Setup, required: readonly App[], checks: readonly KubeadmCheckId[]): Promise<void> {
   const { holds, problems } = await tryUntilServing(setup, required, checks);
   if (holds !== true) throw notWorkingError(setup.ctx, problems);
 }
@@ -254,7 +245,7 @@ function notWorkingError({ settings }: ObserverContext, problems: readonly strin
 async function tryUntilServing(
   setup: Setup,
   required: readonly App[],
-  checks: readonly KubernetesCheckId[],
+  checks: readonly KubeadmCheckId[],
 ): Promise<KubernetesTry> {
   const { run, settings } = setup.ctx;
   let attempt: KubernetesTry = { holds: null, problems: [] };
@@ -278,7 +269,7 @@ async function observeUntilAllHold(
   { isCutShort = () => false, membership, rtoEndMs = 0, shop }: RecoveryWait,
 ): Promise<ServiceState> {
   const { ledger, run, settings } = setup.ctx;
-  const pending = new Set(KUBERNETES_CHECK_IDS);
+  const pending = new Set(KUBEADM_CHECK_IDS);
   const isShopDown = (): boolean => shop !== undefined && run.clock.nowMs() - shop.servedAtMs > SHOP_DOWN_AFTER_MS;
   const stranded = new StrandedPods(settings.kubernetesWithinMs, rtoEndMs);
   let deadlineMs: number | undefined;
@@ -300,7 +291,7 @@ async function observeUntilAllHold(
     const refusal: string | undefined = arePodsRequested ? undefined : await requestPods(scene.call, setup.podSettings);
     arePodsRequested = refusal === undefined;
 
-    const poll = async (check: KubernetesCheckId): Promise<void> => {
+    const poll = async (check: KubeadmCheckId): Promise<void> => {
       const attempt = await tryCheck(check, scene);
       run.signal.throwIfAborted();
 

@@ -1,12 +1,14 @@
 import { posix } from "node:path";
 import { DrillError, runTimeOf, tryOr } from "../../../core/index.ts";
+import type { EntryOf } from "../../../ledger/index.ts";
 import { machinesOf, type ObserverContext } from "../context.ts";
 import type { Observer } from "../observer.ts";
 
 const REPORT_FOLDER = "/var/tmp";
 /** A report's name ends with the Unix time in nanoseconds. The change log ignores files with this prefix. */
 const REPORT_NAME = /^\.drillbook-omitted-wait\.(\d+)$/;
-const REPORT_TEXT = /^(\d+(?:\.\d+)?) (.+)$/;
+/** As in a shell, a trailing `&` stands for the background. */
+const REPORT_TEXT = /^(\d+(?:\.\d+)?) (.+?)( &)?$/;
 
 /** Records the waits that simulated programs have left out (docs/reference/platforms/custom.md). */
 export function watchOmittedWaits({ cluster, ledger, run }: ObserverContext): Observer {
@@ -34,8 +36,11 @@ export function watchOmittedWaits({ cluster, ledger, run }: ObserverContext): Ob
   };
 }
 
-function parseReport(text: string, location: string): { name: string; durationMs: number } {
-  const [, seconds, name] = REPORT_TEXT.exec(text) ?? [];
+function parseReport(
+  text: string,
+  location: string,
+): Pick<EntryOf<"omitted-wait">, "durationMs" | "isInBackground" | "name"> {
+  const [, seconds, name, backgroundMark] = REPORT_TEXT.exec(text) ?? [];
   if (name === undefined) {
     throw new DrillError(
       "environment",
@@ -44,5 +49,5 @@ function parseReport(text: string, location: string): { name: string; durationMs
     );
   }
 
-  return { name, durationMs: Number(seconds) * 1000 };
+  return { name, durationMs: Number(seconds) * 1000, ...(backgroundMark !== undefined && { isInBackground: true }) };
 }

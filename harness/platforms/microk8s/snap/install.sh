@@ -7,29 +7,6 @@ set -eu
 # shellcheck source=lib/identity.sh
 . "${0%/*}/lib/identity.sh"
 
-add_user() {
-  local user_id=1000
-  local group_id=1001
-  mkdir -m 750 /home/ubuntu
-
-  # On a machine with only one user id, these are other names of root.
-  if ! chown -f $user_id /home/ubuntu; then
-    user_id=0
-    group_id=0
-  fi
-
-  echo "ubuntu:x:$user_id:$user_id::/home/ubuntu:/bin/bash" >>/etc/passwd
-  echo "ubuntu:*:19000:0:99999:7:::" >>/etc/shadow
-  sed -i '/^microk8s:/d' /etc/group
-  printf '%s\n' "ubuntu:x:$user_id:" "microk8s:x:$group_id:ubuntu" >>/etc/group
-  cp -r /root/.ssh /home/ubuntu/
-  chown -R ubuntu: /home/ubuntu
-
-  # The mark tells find-readers.pl that no key is a secret from this user.
-  echo "ubuntu ALL=(ALL:ALL) NOPASSWD: ALL # drillbook-administrator" >>/etc/sudoers
-  install -D "$SNAP/sudo.sh" /usr/local/sbin/sudo
-}
-
 link_commands() {
   local file
   mkdir "$SNAP/bin" /snap/bin
@@ -44,7 +21,6 @@ link_commands() {
 
 # These outlast `snap remove`.
 if [[ ! -e $SNAP/bin ]]; then
-  add_user
   link_commands
 fi
 

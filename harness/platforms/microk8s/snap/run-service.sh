@@ -31,6 +31,27 @@ needs_new_certificate() {
   [[ $(openssl x509 -in "$CERTS/server.crt" -noout -checkip "$(machine_address)") == *"does NOT match"* ]]
 }
 
+has_running_api_server() {
+  local address
+  for address in $(addresses_in cluster.yaml); do
+    if is_listening "${address%:*}:${API_URL##*:}"; then return; fi
+  done
+  return 1
+}
+
+# The lock outlasts a crash of the API server, which exits until its datastore has a quorum.
+finish_start() {
+  await 0 register_node >/dev/null
+  if rm "$OUTAGE_LOCK" 2>/dev/null; then
+    omit_wait "$CONTROLLERS_DELAY_SECONDS" "the controllers' lease &"
+  fi
+}
+
+# Before an automatic restart, the unit has already waited.
+is_automatic_restart() {
+  [[ $(systemctl show --value --property=NRestarts "$STORE_SERVICE") != 0 ]]
+}
+
 program=$1
 rm -f "$NEVER_STARTED_LOCK" "$STOPPED_LOCK"
 
@@ -47,8 +68,9 @@ if [[ $program == kube-apiserver ]]; then
 
   # A drill's machine may lack the default route from which the API server takes its address.
   flags=("--advertise-address=$(machine_address)" "${flags[@]}")
-  await 0 register_node >/dev/null &
-else
+  has_running_api_server || touch "$OUTAGE_LOCK"
+  finish_start &
+elif ! is_automatic_restart; then
   omit_wait "$STORE_START_DELAY_SECONDS" "k8s-dqlite start"
 fi
 exec "/usr/local/bin/$program" "${flags[@]}"

@@ -58,7 +58,7 @@ function containerSlot(
       image,
       network: network.name,
       address,
-      folders: [dirname(options.diskFolder), ...options.libraries],
+      folders: [dirname(options.diskFolder), ...Object.values(options.readOnlyFolders)],
     });
     for (const folder of mountPoints) {
       await container.copyMount(folder);

@@ -2,7 +2,7 @@
 # Mounts a machine's file systems, and then hands over to start-systemd.pl. It runs as PID 1 of new PID and mount
 # namespaces, with the harness's rights. So the machine's root user cannot undo these mounts.
 #
-# Usage: boot.sh DISK PROGRAMS LOCAL PRIVILEGED [MOUNT_POINT]... -- [LIBRARY_FOLDER MOUNT_POINT]... -- COMMAND...
+# Usage: boot.sh DISK PROGRAMS LOCAL PRIVILEGED [MOUNT_POINT]... -- [READ_ONLY_FOLDER MOUNT_POINT]... -- COMMAND...
 set -eu
 
 disk=$1

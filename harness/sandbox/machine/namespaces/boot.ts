@@ -19,8 +19,8 @@ export interface BootOptions {
   /** The host folder to mount at /usr/local. The machine's changes to it go to an overlay in the folder `local`. */
   readonly programs: string;
   readonly local: string;
-  /** Host folders with shared libraries, mounted at the same paths. */
-  readonly libraries: readonly string[];
+  /** Folders of the host, such as those with shared libraries, by their mount point. */
+  readonly readOnlyFolders: Readonly<Record<string, string>>;
   /** Directories of the machine that become mount points. */
   readonly mounts: readonly string[];
   /** The machine's cgroup. */
@@ -49,20 +49,25 @@ const SYSTEM_MOUNT_POINTS = ["/usr", "/dev", "/run", "/proc", "/sys"];
 
 /**
  * Sees that the boot script mounts on no link. The machine is off, so it cannot add one afterwards.
- * @returns boot.sh's arguments for the mount points and the library folders.
+ * @returns boot.sh's arguments for the mount points and the read-only folders.
  */
-async function prepareMountPoints({ diskFolder, libraries, mounts, name }: BootOptions): Promise<readonly string[]> {
+async function prepareMountPoints({
+  diskFolder,
+  mounts,
+  name,
+  readOnlyFolders,
+}: BootOptions): Promise<readonly string[]> {
   const disk = folderDisk(diskFolder);
   const link = SYSTEM_MOUNT_POINTS.find((path) => disk.realPath(path) !== path);
   if (link !== undefined) {
     throw new DrillError("environment", "provision", `the machine ${name} could not be booted: ${link} is a link`);
   }
 
-  for (const folder of [...mounts, ...libraries]) await disk.makeFolder(folder);
+  for (const folder of [...mounts, ...Object.keys(readOnlyFolders)]) await disk.makeFolder(folder);
 
   const mountPoints = mounts.map((folder) => disk.realPath(folder)).toSorted();
-  const libraryMounts = libraries.flatMap((folder) => [folder, disk.realPath(folder)]);
-  return [...mountPoints, "--", ...libraryMounts];
+  const readOnlyMounts = Object.entries(readOnlyFolders).flatMap(([path, folder]) => [folder, disk.realPath(path)]);
+  return [...mountPoints, "--", ...readOnlyMounts];
 }
 
 /** The command that runs boot.sh and then start-systemd.pl, as PID 1 of a new namespace. */

@@ -252,12 +252,13 @@ export class ManagedMachine implements AsyncDisposable {
     await mkdir(join(group, SESSIONS_CGROUP), { recursive: true });
     await emptyTmp(this.#disk);
 
+    const libraryFolders = Object.fromEntries(this.#libraries.map((folder) => [folder, folder]));
     const bootOptions = {
       name,
       runId: run.runId,
       diskFolder,
       group,
-      libraries: this.#libraries,
+      readOnlyFolders: { ...libraryFolders, ...this.#options.readOnlyFolders },
       local,
       mounts,
       programs,

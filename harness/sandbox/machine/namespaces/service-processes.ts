@@ -1,5 +1,5 @@
 /** Finds a service's processes in its cgroup, and reads what they were started with. */
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { uptime } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -10,40 +10,54 @@ import { configFileOf, startOfProcess, type ProcessStart } from "../process/proc
 import { isSystemService } from "./disk.ts";
 import { pidsInCgroup } from "./group.ts";
 
-/** How long a new process may take to run its program. */
-export const EXEC_TIMEOUT_MS = 1000;
-const EXEC_POLL_MS = 10;
+/** A wrapper mostly calls exec at once, so a young process is polled more often. */
+const EXEC_POLL_MS = { first: 10, last: 100 };
 
 export interface ServiceStart extends ProcessStart {
   readonly configuration: string | undefined;
-  readonly isScript: boolean;
+  /** The inode of the program that the process runs. For a script, that is its interpreter. */
+  readonly executable: number | undefined;
 }
 
 /** What a process was started with. Null while it calls exec. */
 export function startOf(pid: number, disk: Disk): ServiceStart | null {
+  // If the process calls exec between these two reads, `watchExecs` reads it again.
+  const executable = executableOf(pid);
   const start = startOfProcess(pid, disk);
   if (start === undefined) return null;
 
   const argv = start.command;
-  const isScript = /(^|\/)(ba|da)?sh$/.test(argv[0] ?? "");
+  // `env` is on the way to a shell, as in `#!/usr/bin/env bash`.
+  const isScript = /(^|\/)((ba|da)?sh|env)$/.test(argv[0] ?? "");
   // The kernel prepends the interpreter to a script.
   const command = isScript && argv[1]?.startsWith("/") === true ? argv.slice(1) : argv;
 
-  return { ...start, command, isScript, configuration: configFileOf(start)?.text };
+  return { ...start, command, executable, isScript, configuration: configFileOf(start)?.text };
 }
 
-/** A wrapper script may `exec` the program. Waits for that, so that the record does not depend on the time of a poll. */
-export async function afterExec(main: ProcessIdentity, firstSeen: ServiceStart, disk: Disk): Promise<ServiceStart> {
-  let start = firstSeen;
-  const deadlineMs = performance.now() + EXEC_TIMEOUT_MS;
+/** Yields each program that a process turns into, until it exits. A wrapper may call exec after any time. */
+export async function* watchExecs(main: ProcessIdentity, firstSeen: ServiceStart): AsyncGenerator<ServiceStart> {
+  let current = firstSeen;
+  let pauseMs = EXEC_POLL_MS.first;
 
-  while (start.isScript && performance.now() < deadlineMs) {
-    await delay(EXEC_POLL_MS);
-    if (!isAlive(main)) break;
-    start = startOf(main.pid, disk) ?? start;
+  for (;;) {
+    await delay(pauseMs, undefined, { ref: false });
+    pauseMs = Math.min(pauseMs + 1, EXEC_POLL_MS.last);
+
+    const executable = executableOf(main.pid);
+    if (executable !== undefined && executable === current.executable) continue;
+
+    const start = startOf(main.pid, firstSeen.disk);
+    if (!isAlive(main)) return;
+    if (start?.executable === undefined) continue;
+
+    current = start;
+    yield start;
   }
+}
 
-  return start;
+function executableOf(pid: number): number | undefined {
+  return tryOr(() => statSync(`/proc/${pid}/exe`).ino, undefined);
 }
 
 export function nonSystemServicesIn(group: string): readonly string[] {

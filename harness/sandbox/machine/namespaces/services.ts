@@ -1,6 +1,6 @@
 /** Controls a machine's services through systemd, and records every process start, signal and exit. */
 import { DrillError, messageOf, runSecrets, runTimeOf, tryOr, waitUntil } from "../../../core/index.ts";
-import { redactVariable, type Actor } from "../../../ledger/index.ts";
+import { redactVariable, type Actor, type EntryOf } from "../../../ledger/index.ts";
 import { BootError } from "../reboot-errors.ts";
 import type { Disk } from "../disk/disk.ts";
 import { isAlive, sendSignal, type ProcessIdentity } from "../process/labelled-processes.ts";
@@ -12,8 +12,6 @@ import { holdRestarts } from "./restart-hold.ts";
 import { ServiceLog, type ServiceLogOptions } from "./service-log.ts";
 import { FAST_POLL_MS, ServicePoller } from "./service-poller.ts";
 import {
-  afterExec,
-  EXEC_TIMEOUT_MS,
   firstProcess,
   invocationOf,
   isOld,
@@ -21,6 +19,7 @@ import {
   pidOnMachine,
   pidsOfService,
   startOf,
+  watchExecs,
   type ServiceStart,
 } from "./service-processes.ts";
 import { definitionOf, endsWithFirstProcess, hasHelperCommands, readEndedRun } from "./unit.ts";
@@ -56,6 +55,8 @@ const CRASH_SIGNALS = new Set(["SIGABRT", "SIGBUS", "SIGFPE", "SIGILL", "SIGSEGV
 
 const LOG_POLL_MS = 20;
 const BOOT_POLL_MS = 100;
+/** How long after the end of a boot a new process may still be unseen. */
+const LAST_START_WITHIN_MS = 1000;
 const START_TIMEOUT_MS = 10_000;
 /** systemd's default timeout for a start or a stop, plus a margin. */
 const STOP_TIMEOUT_MS = 100_000;
@@ -147,7 +148,7 @@ export class Services implements AsyncDisposable {
     const haveAllStarted = (): boolean => findMissing() === undefined;
 
     await waitUntil(run, STOP_TIMEOUT_MS, async () => haveAllStarted() || this.#hasBooted(), BOOT_POLL_MS);
-    await waitUntil(run, EXEC_TIMEOUT_MS, haveAllStarted);
+    await waitUntil(run, LAST_START_WITHIN_MS, haveAllStarted);
 
     const missing = findMissing();
     if (missing !== undefined) throw new BootError(missing);
@@ -300,12 +301,8 @@ export class Services implements AsyncDisposable {
   }
 
   #onStart(name: string, { firstSeen, identity: main, invocation }: NewProcess): void {
-    const { disk } = this.#options;
+    this.#reportStart(name, { ...firstSeen, ...definitionOf(name, this.#options) });
 
-    const settledStart = afterExec(main, firstSeen, disk).then((start) => {
-      this.#reportStart(name, { ...start, ...definitionOf(name, this.#options) });
-      return start;
-    });
     const pendingStart = this.#pendingStarts.get(name);
     this.#pendingStarts.delete(name);
 
@@ -324,9 +321,23 @@ export class Services implements AsyncDisposable {
       // The time is unknown if the process exited while it was being read.
       const origin = Number.isNaN(startedAtMs) ? { actor } : { actor, startedAtMs };
 
-      recordStart(service, origin, await settledStart);
+      service.record("started", { ...origin, ...commandFieldsOf(firstSeen) });
       pendingStart?.resolve();
     });
+    void this.#recordExecs(service, firstSeen);
+  }
+
+  async #recordExecs({ main, name, pid }: RunningService, firstSeen: ServiceStart): Promise<void> {
+    const { node, recorder, run } = this.#options;
+
+    for await (const start of watchExecs(main, firstSeen)) {
+      if (this.#isDisposed) return;
+
+      this.#reportStart(name, { ...start, ...definitionOf(name, this.#options) });
+      this.#enqueue(async () => {
+        recorder.record({ kind: "exec", atMs: run.clock.nowMs(), node, process: name, pid, ...commandFieldsOf(start) });
+      });
+    }
   }
 
   #logOf(name: string): ServiceLog {
@@ -420,11 +431,7 @@ export class Services implements AsyncDisposable {
   }
 }
 
-function recordStart(
-  service: TrackedProcess,
-  origin: { readonly actor: Actor | null; readonly startedAtMs?: number },
-  { command, configuration, variables }: ServiceStart,
-): void {
-  const start = { ...origin, command, variables: variables.map(redactVariable) };
-  service.record("started", configuration === undefined ? start : { ...start, configuration });
+function commandFieldsOf(start: ServiceStart): Pick<EntryOf<"exec">, "command" | "configuration" | "variables"> {
+  const { command, configuration, variables } = start;
+  return { command, variables: variables.map(redactVariable), ...(configuration !== undefined && { configuration }) };
 }

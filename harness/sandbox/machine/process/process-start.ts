@@ -10,6 +10,8 @@ import { identityOf, readProc, readProcList } from "./labelled-processes.ts";
 export interface ProcessStart {
   readonly command: readonly string[];
   readonly variables: readonly string[];
+  /** Whether the process is a shell, which may still turn into the program. Default: false. */
+  readonly isScript?: boolean;
   readonly startedAtUnixMs: number;
   readonly uid: number;
   readonly gids: readonly number[];

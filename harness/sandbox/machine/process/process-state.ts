@@ -1,16 +1,19 @@
 import { readdir, readFile } from "node:fs/promises";
+import { startTimeOf } from "./process-start.ts";
 
 /**
  * A process's state from proc(5), e.g. `T` for stopped. Null if it is not running.
  * @param processTag one of its arguments, or the end of its cgroup's path.
+ * @param startedBeforeUnixMs leaves out younger processes.
  * @throws if /proc lists no processes.
  */
-export async function processState(processTag: string): Promise<string | null> {
+export async function processState(processTag: string, startedBeforeUnixMs = Infinity): Promise<string | null> {
   const names = await readdir("/proc");
   const pids = names.filter((name) => /^\d+$/.test(name));
 
   for (const pid of pids) {
     if (!(await hasTag(pid, processTag))) continue;
+    if (startTimeOf(Number(pid)) >= startedBeforeUnixMs) continue;
 
     const stat = await readOrEmpty(pid, "stat");
     // The state follows the last `)`, since the program name in parentheses may contain any character.

@@ -17,6 +17,14 @@ export function loopbackAddressOf(node: ClusterNode, nodes: readonly ClusterNode
   return runningAddresses.every(isLoopback) ? address : undefined;
 }
 
+/** Whether the node has only the cluster of a new install, while another node has a member of the drilled cluster. */
+export function hasOwnCluster(node: ClusterNode, nodes: readonly ClusterNode[]): boolean {
+  const address = storedAddressOf(node);
+  const allAddresses = nodes.flatMap((other) => storedAddressOf(other) ?? []);
+
+  return address !== undefined && isLoopback(address) && !allAddresses.every(isLoopback);
+}
+
 function storedAddressOf({ dataDir, disk }: ClusterNode): string | undefined {
   return tryOr(() => addressIn(disk.readText(`${dataDir}/info.yaml`)), undefined);
 }

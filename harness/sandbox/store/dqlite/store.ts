@@ -8,7 +8,7 @@ import { dqliteClient } from "./client.ts";
 import { dataPartOf, DQLITE_FILES } from "./files.ts";
 import { writeLock } from "./write-lock.ts";
 import { openInspectorThread } from "./inspector-thread.ts";
-import { loopbackAddressOf } from "./loopback.ts";
+import { hasOwnCluster, loopbackAddressOf } from "./loopback.ts";
 import { openPeer, type PeerRoute } from "./peer.ts";
 import { scanKeys, readLocal, type DumpTarget } from "./scan.ts";
 import { fetchStatus, isFatalLogLine, peerUrlOf, warningIn } from "./status.ts";
@@ -103,7 +103,8 @@ async function connect({ nodes, run }: ConnectOptions): Promise<StoreConnection>
     watches: null,
     status: async (name, { timeoutMs, includeStoredLog = false }) => {
       const node = nodeOf(name);
-      const inspection = includeStoredLog ? inspector.inspectFolder(node.machine.disk, node.dataDir) : null;
+      const readsLog = includeStoredLog && !hasOwnCluster(node, nodes);
+      const inspection = readsLog ? inspector.inspectFolder(node.machine.disk, node.dataDir) : null;
       const peer = { name, peerUrl: node.peerUrl, loopbackAddress: loopbackAddressOf(node, nodes) };
 
       const [status, stored] = await Promise.all([fetchStatus(peer, peerOf(node), timeoutMs), inspection]);

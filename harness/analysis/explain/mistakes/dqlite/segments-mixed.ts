@@ -1,7 +1,13 @@
 import { stepsOf } from "../../../changes/index.ts";
 import { entriesOf, listHosts } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
-import { membersOf, membersWithCopiedData, type StartedMember } from "../../facts/members.ts";
+import {
+  membersOf,
+  membersWithCopiedData,
+  processEventsOf,
+  type MemberFacts,
+  type StartedMember,
+} from "../../facts/members.ts";
 import { loggedProblemsOf, wordsOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { DQLITE } from "../sources.ts";
@@ -32,8 +38,9 @@ export const segmentsMixed: Mistake = {
       "read-back-complete",
       "no-stale-values",
     );
-    // dqlite 1.18 leaves Raft without a word if it cannot take a snapshot of the mixed database (src/raft/recv.c).
-    const hasHaltedOthers = isMajorityLeaderless(run) && members.some((member) => hasLed(run, member));
+    // If dqlite cannot take a snapshot of the mixed database, 1.18.1 leaves Raft without a word (src/raft/recv.c), and
+    // 1.18.2 aborts (src/vfs.c).
+    const hasHaltedOthers = isMajorityHalted(run) && members.some((member) => hasLed(run, member));
     if (members.length === 0 || !(hasComplained || isDataWrong || hasHaltedOthers)) return undefined;
 
     const folder = members[0]?.start.data?.path;
@@ -47,10 +54,14 @@ export const segmentsMixed: Mistake = {
   },
 };
 
-function isMajorityLeaderless(run: FailedRun): boolean {
+function isMajorityHalted(run: FailedRun): boolean {
   const members = membersOf(run);
-  const leaderless = members.filter(({ status }) => status?.answered === true && status.leaderId === null);
-  return leaderless.length > members.length / 2;
+  const isLeaderless = ({ status }: MemberFacts): boolean => status?.answered === true && status.leaderId === null;
+  const keepsAborting = ({ isServing, node }: MemberFacts): boolean =>
+    !isServing && processEventsOf(run, node).filter(({ signal }) => signal === "SIGABRT").length > 1;
+
+  const halted = members.filter((member) => isLeaderless(member) || keepsAborting(member));
+  return halted.length > members.length / 2;
 }
 
 /** Whether the member has won an election with the data that it has now. */

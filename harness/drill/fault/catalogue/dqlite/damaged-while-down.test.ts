@@ -2,7 +2,12 @@ import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
+import {
+  ACKNOWLEDGED,
+  fakeCluster,
+  healthyStatus,
+  sessionsThatCall,
+} from "../../../../../fixtures/in-memory/fake-cluster.ts";
 import { closedSegment, closedSegmentName, entriesOfTerm } from "../../../../../fixtures/inspect/dqlite-folder.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry, Recorder } from "../../../../ledger/index.ts";
@@ -52,6 +57,7 @@ async function arm({ onPut, ...options }: Options, leader = "1"): Promise<Armed>
   const machine = (node: string): Partial<NodeDriver> => ({
     disk: folderDisk(join(dir, node)),
     signal: async (_process, signal, actor) => void log.push(`${signal} ${actor}`),
+    openSession: sessionsThatCall((command) => log.push(command)),
     start: async (_process, actor) => void log.push(`start ${actor}`),
     exited: async () => void log.push(`exited with ${(await readdir(folder(node))).length} files`),
   });
@@ -101,6 +107,7 @@ test("kills all members before it damages the target's files", async () => {
     "injecting",
     ...NODES.map(() => "SIGKILL fault"),
     ...NODES.map(() => "exited with 2 files"),
+    ...NODES.map(() => "systemctl stop 'etcd'"),
     "injected",
   ]);
   expect(armed.targets).toEqual(NODES);

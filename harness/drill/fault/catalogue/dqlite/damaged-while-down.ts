@@ -18,7 +18,7 @@ import { faultType, TEMPORARY_SCHEMA, type Temporary } from "../../fault-type.ts
 import type { FaultContext, SingleTarget } from "../../fault.ts";
 import { postdateSnapshot, snapshotReachesLastSegment, splitLastSegment } from "./outlasts-copy.ts";
 import { processesGone } from "../../probes.ts";
-import { injectionError, killAll, signalAll, startAll } from "../../steps.ts";
+import { endMembers, injectionError, signalAll, startAll } from "../../steps.ts";
 import { chooseTarget, describeTargets, SINGLE_TARGET_SCHEMA, type ChosenTarget } from "../../targets.ts";
 
 export interface DamagedWhileDownOptions extends Temporary {
@@ -92,14 +92,14 @@ export const damagedWhileDown = faultType(
       inject: async (selection, context) => {
         const { files, node, nodes } = selection;
         if (!needsBulkWrites) {
-          await killAll(nodes);
+          await endMembers(nodes, "killed");
         } else if (survivesCopy && file !== "snapshot") {
           await fillSegmentsAfterSnapshot(selection, context);
-          await killAll(nodes);
+          await endMembers(nodes, "killed");
           await splitLastSegment(node);
         } else {
           await writeBulk(FILLER_SIZE, nodes, context);
-          await killAll(nodes);
+          await endMembers(nodes, "killed");
           if (survivesCopy) await postdateSnapshot(node, nodes);
         }
 

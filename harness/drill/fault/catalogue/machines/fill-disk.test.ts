@@ -46,6 +46,7 @@ test("sees no symptom on a disk with free space, and removes its test file", asy
         countWrites: () => countWorkloadWrites(undefined),
         statuses: [],
         when: "before",
+        armedAtUnixMs: 0,
       }),
     ).toMatchObject({
       seen: false,

@@ -1,10 +1,10 @@
 import { once } from "node:events";
-import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, assert, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, assert, beforeEach, describe, expect, test, vi } from "vitest";
 import { fakeCluster, healthyStatus, unreachableStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
 import { loggingDisk } from "../../../../../fixtures/in-memory/logging-disk.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
@@ -158,6 +158,26 @@ describe("symptoms", () => {
 
       await rm(join(dir, path), { recursive: true });
     }
+  });
+
+  test("sees a machine as new although its installation has made a cluster of its own", async () => {
+    await mkdir(join(dir, "root"));
+    const { entries, options } = setUp();
+    await using armed = await armFault(machines, options);
+
+    // A file's time comes from a clock that lags by some milliseconds.
+    const armedAtUnixMs = Date.now();
+    const data = join(dir, "var/lib/etcd/member");
+    await vi.waitUntil(async () => {
+      await rm(data, { recursive: true, force: true });
+      await mkdir(data, { recursive: true });
+      return (await stat(data)).birthtimeMs > armedAtUnixMs + 1;
+    });
+    await armed.observe("after");
+
+    expect(entries).toContainEqual(
+      expect.objectContaining({ symptom: "target-machines-hold-programs-only", seen: true }),
+    );
   });
 
   test.each<[string, string | null, boolean | null]>([

@@ -1,5 +1,6 @@
 /** Permanent loss of data, disks or machines. */
 import { z } from "zod";
+import { processState } from "../../../../sandbox/machine/index.ts";
 import { dataDirsOf, noRoles, type ClusterNode } from "../../../../sandbox/store/index.ts";
 import { defineFault } from "../../define-fault.ts";
 import { CLUSTER_DOWN, outageDefaults } from "../../drill-defaults.ts";
@@ -24,7 +25,6 @@ import {
   probeDataDirectory,
   probeDockerEmpty,
   processesGone,
-  refusesConnections,
   replyTimeoutOf,
 } from "../../probes.ts";
 import { destroyData, killAll } from "../../steps.ts";
@@ -225,12 +225,10 @@ export const loseMachines = faultType(
     const isPod = platform.features.includes("pods");
     const place = newAddresses ? `new addresses; ${WHAT_FOLLOWS}` : "their addresses";
 
+    // A new machine may run a cluster of its own, as after `snap install microk8s`. So only what is old must be gone.
     const symptoms: Record<string, Probe> = {
-      "target-processes-are-gone": processesGone,
-      "ports-closed": refusesConnections("clientUrl", "peerUrl"),
-      "target-machines-hold-programs-only": onEveryNode(async (node, context) =>
-        probeEmptyMachine(node, await hasDataDirectory(node, context, platform)),
-      ),
+      "target-processes-are-gone": onEveryNode(probeOldProcess),
+      "target-machines-hold-programs-only": onEveryNode(probeOldFiles),
     };
     if (newAddresses) symptoms["targets-have-new-addresses"] = addressesChanged;
     if (platform.features.includes("etcd") && leavesQuorum(targets, platform)) {
@@ -283,27 +281,26 @@ async function probeListedButLost({ name, peerUrl }: ClusterNode, context: Probe
   });
 }
 
-async function hasDataDirectory(
-  node: ClusterNode,
-  context: ProbeContext,
-  { features }: FaultPlatform,
-): Promise<boolean> {
-  // A new machine has the directory if that is a mount point.
-  if (!features.includes("dqlite")) return (await probeDataDirectory(node)).seen === false;
-
-  // A new install of MicroK8s has the folder already, for its certificate.
-  const statuses = await statusesOf([node], context, { includeStoredLog: true });
-  return statuses.some(({ stored }) => stored !== null);
+async function probeOldProcess({ processTag }: ClusterNode, { armedAtUnixMs }: ProbeContext): Promise<Observation> {
+  const state = await processState(processTag, armedAtUnixMs);
+  return { seen: state === null, detail: state === null ? "no old process" : `process state ${state}` };
 }
 
-/** Checks that the machine has no cluster data, configuration, files in /root or containers. */
-async function probeEmptyMachine(node: ClusterNode, hasData: boolean): Promise<Observation> {
-  const { configuration, dataDir, machine } = node;
+/** Checks that the machine has no old cluster data, configuration, files in /root or containers. */
+async function probeOldFiles(node: ClusterNode, { armedAtUnixMs }: ProbeContext): Promise<Observation> {
+  const { configuration, machine } = node;
+  const { disk } = machine;
 
-  const leftovers = machine.disk.list("/root").filter((name) => !name.startsWith("."));
-  if (hasData) leftovers.push(dataDir);
-  if (configuration !== "" && machine.disk.exists(configuration)) leftovers.push(configuration);
+  const filesIn = (folder: string): readonly string[] => disk.list(folder).map((name) => `${folder}/${name}`);
+  const isOld = (path: string): boolean =>
+    path !== "" && disk.exists(path) && disk.stat(path).createdAtUnixNs < BigInt(armedAtUnixMs + 1) * 1_000_000n;
+
+  const leftovers = [
+    ...filesIn("/root").filter((path) => !path.startsWith("/root/.") && isOld(path)),
+    ...dataDirsOf(node).filter((folder) => disk.exists(folder) && filesIn(folder).some(isOld)),
+    ...[configuration].filter(isOld),
+  ];
   if (leftovers.length > 0) return { seen: false, detail: `still has ${leftovers.join(", ")}` };
 
-  return machine.engine() === null ? { seen: true, detail: "empty" } : probeDockerEmpty(node, "containers");
+  return machine.engine() === null ? { seen: true, detail: "nothing old" } : probeDockerEmpty(node, "containers");
 }

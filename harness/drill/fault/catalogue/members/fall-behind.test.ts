@@ -1,5 +1,10 @@
 import { describe, expect, test } from "vitest";
-import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
+import {
+  ACKNOWLEDGED,
+  fakeCluster,
+  healthyStatus,
+  sessionsThatCall,
+} from "../../../../../fixtures/in-memory/fake-cluster.ts";
 import { seededRandom, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry, LedgerFeed, MemberStatus, OperationEntry } from "../../../../ledger/index.ts";
 import { armFault, type ArmedFault } from "../../arm-fault.ts";
@@ -39,6 +44,7 @@ async function arm(
   const log: string[] = [];
   const entries: LedgerEntry[] = [];
   let nowMs = 0;
+  let lastStopAtMs = 0;
   const listeners = new Set<(entry: LedgerEntry) => void>();
 
   const feed: LedgerFeed = {
@@ -81,7 +87,10 @@ async function arm(
         ? null
         : { lastTerm: "1", lastIndex: String(end), fileNameIndex: null, writtenAtUnixMs: null, flaws: [] };
 
-    return Promise.resolve({ ...healthyStatus(node), stored });
+    // n2 takes over from n1, and steps down soon after n3 has stopped, too.
+    const hasSteppedDown = log.includes("n3: systemctl stop 'etcd'") && nowMs > lastStopAtMs;
+    const leaderId = log.includes("n1: systemctl stop 'etcd'") ? "2" : "1";
+    return Promise.resolve({ ...healthyStatus(node), leaderId: hasSteppedDown ? null : leaderId, stored });
   };
 
   const cluster = fakeCluster({
@@ -94,10 +103,14 @@ async function arm(
         node === "n2" ? { ...ACKNOWLEDGED, outcome: "unknown", reason: "deadline" } : ACKNOWLEDGED,
       );
     },
-    machine: {
+    machine: (node) => ({
       signal: async (_process, signal, actor) => void log.push(`${signal} ${actor}`),
       exited: async () => void log.push("exited"),
-    },
+      openSession: sessionsThatCall((command) => {
+        log.push(`${node}: ${command}`);
+        lastStopAtMs = nowMs;
+      }),
+    }),
   });
 
   const armed = await armFault(fallBehind({ ...OPTIONS, ...change }), {
@@ -112,15 +125,15 @@ async function arm(
 }
 
 describe("fallBehind", () => {
-  test("stops the target, waits for writes, then stops the others in turn", async () => {
+  test("stops the target, waits for writes, then stops the new leader last, once it has stepped down", async () => {
     const { armed, log } = await arm();
     await armed.inject();
     expect(armed.targets).toEqual(["n1", "n2", "n3"]);
     expect(log).toEqual([
-      ...["SIGKILL fault", "exited"],
+      ...["SIGKILL fault", "exited", "n1: systemctl stop 'etcd'"],
       // Writes from before the kill do not count as missed.
       ...["client writes", "client writes", "client writes"],
-      ...["SIGTERM fault", "exited", "SIGTERM fault", "exited"],
+      ...["n3: systemctl stop 'etcd'", "client writes", "n2: systemctl stop 'etcd'"],
     ]);
   });
 
@@ -128,8 +141,9 @@ describe("fallBehind", () => {
     const { armed, log } = await arm({ stopMode: "stopped", othersStopMode: "killed" });
     await armed.inject();
     expect(log.filter((line) => !line.includes("client"))).toEqual([
-      ...["SIGTERM fault", "exited"],
+      "n1: systemctl stop 'etcd'",
       ...["SIGKILL fault", "SIGKILL fault", "exited", "exited"],
+      ...["n2: systemctl stop 'etcd'", "n3: systemctl stop 'etcd'"],
     ]);
   });
 

@@ -2,6 +2,7 @@
  * Stops one member and, after more writes, all other members, so the operator must find the freshest data directory.
  */
 import { z } from "zod";
+import { waitUntil } from "../../../../core/index.ts";
 import { initialMembersOf, type ClusterNode } from "../../../../sandbox/store/index.ts";
 import { FILLER_PREFIX, FILLER_SIZE, waitForPuts, writeFillerData } from "../../client-writes.ts";
 import { defineFault } from "../../define-fault.ts";
@@ -9,14 +10,15 @@ import { CLUSTER_DOWN } from "../../drill-defaults.ts";
 import { faultType } from "../../fault-type.ts";
 import type { FaultContext, Observation, SingleTarget } from "../../fault.ts";
 import { processesGone } from "../../probes.ts";
-import { endMember, type StopMode } from "../../steps.ts";
+import { endMembers, type StopMode } from "../../steps.ts";
 import { chooseTarget, claimsLeadership, describeTargets, SINGLE_TARGET_SCHEMA, statusesOf } from "../../targets.ts";
 
 export interface FallBehindOptions {
   /** Which member is stopped, so that it misses writes. */
   readonly targets: SingleTarget;
-  /** How the member that falls behind is stopped. `othersStopMode` applies to the remaining members. */
+  /** How the member that falls behind is ended: with SIGKILL, or by `systemctl stop`. Either way, it is not restarted. */
   readonly stopMode: StopMode;
+  /** The same for the others. If they are `stopped` in turn, the last has no quorum, so systemd kills it after a timeout. */
   readonly othersStopMode: StopMode;
   /** How many writes the stale member misses. `many` is enough to rotate the store's files. */
   readonly missed: "few" | "many";
@@ -25,6 +27,9 @@ export interface FallBehindOptions {
 /** The stale member misses at least this many writes, so that the gap shows even if later writes overwrite keys. */
 const MIN_MISSED_WRITES = 40;
 const STATUS_TIMEOUT_MS = 5000;
+/** A leader without a quorum steps down within two election timeouts, which are 3 s each. */
+const STEP_DOWN_TIMEOUT_MS = 15_000;
+const POLL_MS = 200;
 
 /** How many entries a member must be behind to count as stale. This is well above normal replication lag. */
 const MIN_ENTRIES_BEHIND = 40n;
@@ -74,14 +79,12 @@ export const fallBehind = faultType(
       ],
       inject: async ({ node, others }, context) => {
         using writeCounter = context.countWrites();
-        await endMember(node, stopMode, context.run);
+        await endMembers([node], stopMode);
         if (needsBulkWrites) await writeFillerData(FILLER_SIZE.writes, others, context);
         await waitForPuts(MIN_MISSED_WRITES, writeCounter, context.run);
-        if (othersStopMode === "killed") {
-          await Promise.all(others.map(async (other) => endMember(other, othersStopMode, context.run)));
-        } else {
-          for (const member of await leaderLast(others, context)) await endMember(member, othersStopMode, context.run);
-        }
+
+        if (othersStopMode === "killed") await endMembers(others, "killed");
+        else await stopInTurn(others, context);
       },
       symptoms: {
         "target-processes-are-gone": processesGone,
@@ -91,12 +94,23 @@ export const fallBehind = faultType(
   },
 );
 
-/** Sorts the leader last, so that stopping the members in this order causes no leadership transfer. */
-async function leaderLast(nodes: readonly ClusterNode[], context: FaultContext): Promise<readonly ClusterNode[]> {
-  const statuses = await statusesOf(nodes, context, { timeoutMs: STATUS_TIMEOUT_MS });
-  const leaderNames = new Set(statuses.filter(claimsLeadership).map(({ node }) => node));
+/**
+ * Stops the members as an operator does with `microk8s stop`, who takes seconds to get to the next one. By then, the last
+ * member has lost its leadership. It waits for a leader until systemd kills it, and so leaves open segments.
+ */
+async function stopInTurn(nodes: readonly ClusterNode[], context: FaultContext): Promise<void> {
+  const findLeaders = async (): Promise<ReadonlySet<string>> => {
+    const statuses = await statusesOf(nodes, context, { timeoutMs: STATUS_TIMEOUT_MS });
+    return new Set(statuses.filter(claimsLeadership).map(({ node }) => node));
+  };
 
-  return nodes.toSorted((a, b) => Number(leaderNames.has(a.name)) - Number(leaderNames.has(b.name)));
+  // If the leader went first, it would hand over, and the stale member would miss an election as well.
+  const leaders = await findLeaders();
+  const leaderLast = nodes.toSorted((a, b) => Number(leaders.has(a.name)) - Number(leaders.has(b.name)));
+  for (const node of leaderLast.slice(0, -1)) await endMembers([node], "stopped");
+
+  await waitUntil(context.run, STEP_DOWN_TIMEOUT_MS, async () => (await findLeaders()).size === 0, POLL_MS);
+  await endMembers(leaderLast.slice(-1), "stopped");
 }
 
 /** Checks that the log on the first node's disk ends well before those of the others. */

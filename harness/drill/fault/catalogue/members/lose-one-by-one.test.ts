@@ -133,7 +133,8 @@ test.for([
   } as const;
 
   const probes = Object.values(closedPortSymptoms({ features }));
-  const runProbes = async () => Promise.all(probes.map(async (probe) => probe({ nodes }, probing)));
+  const runProbes = async () =>
+    Promise.all(probes.map(async (probe) => probe({ nodes }, { ...probing, armedAtUnixMs: 0 })));
   expect(await runProbes()).toMatchObject(probes.map(() => ({ seen: false })));
 
   await peer.close();

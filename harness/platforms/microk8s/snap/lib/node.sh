@@ -11,6 +11,7 @@ TOKENS=$SNAP_DATA/credentials/cluster-tokens.txt
 
 STOPPED_LOCK=$SNAP_DATA/var/lock/stopped.lock
 JOINED_LOCK=$SNAP_DATA/var/lock/no-cert-reissue
+OUTAGE_LOCK=${MICROK8S_ROOT:-}/run/.drillbook-outage
 NEVER_STARTED_LOCK=$SNAP_DATA/var/lock/never-started
 
 STORE_PORT=19001
@@ -20,6 +21,9 @@ API_URL=https://127.0.0.1:16443
 
 # The real service sleeps before every start (microk8s-resources/wrappers/run-k8s-dqlite-with-args).
 STORE_START_DELAY_SECONDS=6
+
+# After an outage, the controllers wait until their old lease of 60 s has expired (default-args/kube-controller-manager).
+CONTROLLERS_DELAY_SECONDS=70
 
 # False if the drill's clients write keys.
 has_kubernetes() {
@@ -46,7 +50,7 @@ unsupported() {
 }
 
 # Reports a wait of the real snap that these scripts leave out. Drillbook counts it against the RTO.
-# Usage: omit_wait SECONDS NAME
+# Usage: omit_wait SECONDS NAME. A name that ends with ` &` is of a wait in the background.
 omit_wait() {
   echo "$*" >"${MICROK8S_ROOT:-}/var/tmp/.drillbook-omitted-wait.$(date +%s%N)"
 }

@@ -23,7 +23,8 @@ ssh -n "root@${agent%:*}" "${request[*]@Q}" >"$answer/archive"
 tar -xf "$answer/archive" -C "$answer"
 
 switch_services stop
-omit_wait 10 "microk8s join"
+# The real one sleeps 10 s here. With the 30 s that kubelite needs to stop, then or just after the join, it took 40 to 60 s.
+omit_wait 40 "microk8s join"
 
 cp "$answer"/{ca.crt,ca.key,serviceaccount.key} "$CERTS/"
 issue_credentials

@@ -19,8 +19,8 @@ if [[ $member_count -gt 1 && $(with_role voter "$members") == "$own_address" ]];
 fi
 
 switch_services stop
-# The real one sleeps 10 s here, and another 10 s before it applies the CNI.
-omit_wait 20 "microk8s leave"
+# The real one took a minute: it sleeps twice for 10 s, and kubelite may need 30 s to stop.
+omit_wait 50 "microk8s leave"
 
 if [[ $member_count -gt 1 && $members == *"|$own_address|"* ]]; then
   ask_leader 30 ".remove $own_address" || exit 2

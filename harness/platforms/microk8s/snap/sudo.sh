@@ -1,8 +1,0 @@
-#!/bin/bash
-# A machine's sudo is not setuid on every host. So `ubuntu` reaches it through a login as root.
-PATH=/usr/local/bin:/usr/bin:/bin
-
-if ((EUID == 0)); then
-  exec sudo "$@"
-fi
-exec ssh root@127.0.0.1 "cd ${PWD@Q} && exec sudo ${*@Q}"
