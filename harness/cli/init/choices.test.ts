@@ -45,11 +45,17 @@ test.each(["1", "5"])("gives etcd the number of members in --members %s", async 
   expect(drill).toContain(`etcd({ members: ${members} })`);
 });
 
+test("gives MicroK8s a single node with --members 1", async () => {
+  const { drill } = await createDrill({ platform: "microk8s", fault: "all-data-lost" });
+
+  expect(drill).toContain("microk8s({ members: 1 })");
+});
+
 test.each([
   [{ application: "no", fault: "volume-lost" }, "--application"],
   [{ application: "yes", platform: "etcd", fault: "all-killed" }, "--application"],
   [{ members: "5" }, "--members"],
-  [{ platform: "microk8s", fault: "all-data-lost" }, "--members"],
+  [{ platform: "microk8s", fault: "all-data-lost", members: "5" }, "--members"],
 ])("refuses the flags %j", async (flags, message) => {
   await expect(createDrill(flags)).rejects.toThrow(message);
 });

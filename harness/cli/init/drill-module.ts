@@ -188,8 +188,9 @@ function clusterOptions(
   pathFromDrill: (path: string) => string,
 ): object {
   const { base, snap, version } = machines;
-  if (platform.value === "microk8s")
+  if (platform.value === "microk8s") {
     return { members, snap: snap && pathFromDrill(snap), base: base && pathFromDrill(base) };
+  }
 
   const folder = machines.site?.folder;
   // A lost volume or cluster needs no worker, and the drill starts sooner without one.

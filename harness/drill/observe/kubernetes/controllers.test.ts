@@ -18,7 +18,7 @@ test.for([
   { ages: { "kube-scheduler": 1, n1: 55 }, idle: ["the kubelet on n1"] },
   { ages: {}, idle: ["the scheduler", "the kubelet on n1"] },
 ])("reports $idle as idle if the leases have the ages $ages", async ({ ages, idle }) => {
-  const problems = await findIdleComponents(apiWith(ages as Record<string, number>), ["n1"], String);
+  const problems = await findIdleComponents(apiWith(ages), ["n1"], String);
 
   expect(problems).toEqual(idle.map((component) => `${component} does not renew its lease`));
 });
