@@ -24,16 +24,21 @@ export interface FailedRun extends RecordedRun {
 export interface Diagnosis {
   /** What went wrong, in one sentence. */
   readonly summary: string;
-  /** The steps that did it. For an omission, those whose result should have been changed. Empty if that is not known. */
+  /**
+   * The steps that made the mistake. For an omission, the steps whose result should have been changed. Empty if
+   * unknown.
+   */
   readonly steps: readonly StepEntry[];
-  /** What they did, in the past tense. It stands below their line, so it must make sense without the summary. */
+  /** What `steps` did, in the past tense. It is printed below their line, so it must make sense without the summary. */
   readonly action: string;
-  /** The verdict prints it after "help:". It must work as it stands. `{line}` becomes the place of `steps`. */
+  /**
+   * How to fix the mistake, printed after "help:". It must work as written. `{line}` becomes the location of `steps`.
+   */
   readonly fix?: string | undefined;
   /** Why the drill shows a problem that the team may never have seen, in full sentences. */
   readonly background?: string | undefined;
-  /** The check that it explains, if a promise can allow that check's failure. */
+  /** The check whose failure this diagnosis explains. Set only if a promise in the plan can allow that failure. */
   readonly checkId?: CheckId;
-  /** The harms that it explains. Any other gets a cause of its own. */
+  /** The side effects that this diagnosis explains. Every other side effect is reported as a separate cause. */
   readonly sideEffects?: readonly Difference[];
 }

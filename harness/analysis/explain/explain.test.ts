@@ -19,7 +19,7 @@ function verdictOf(ledger: Ledger): string {
 }
 
 const THREE_MISTAKES = await readRecording("each-member-fails-differently");
-/** It gives n3 a setting that no rule knows. */
+/** The runbook line that gives n3 a bad setting which no known mistake covers. */
 const BAD_SETTING_LINE = 43;
 
 test("lists each mistake under the name of its file, after those that it follows from", () => {
@@ -31,7 +31,7 @@ test("lists each mistake under the name of its file, after those that it follows
   }
 });
 
-test("gives a member's words without a rule", () => {
+test("quotes a member's error even if no known mistake matches it", () => {
   const failureState = judge(THREE_MISTAKES).troubles?.find(({ nodes }) => nodes.includes("n3"));
 
   expect(failureState?.quote).toContain('invalid duration "weekly"');
@@ -85,7 +85,7 @@ test("does not blame mixed segments for a missing leader if their node has never
   expect(judge(neverLed).causes ?? []).not.toContainEqual(expect.objectContaining({ mistake: "segments-mixed" }));
 });
 
-test("does not take a certificate that was expired at the start for the new one", async () => {
+test("does not report an already expired certificate as a new, short-lived one", async () => {
   const ledger = await readRecording("renews-on-one-member");
 
   expect(verdictOf(ledger)).not.toContain("is valid for only 0 days");
@@ -187,7 +187,7 @@ test("blames the only line that has changed a member which now exits, whatever i
   ]);
 });
 
-test("blames the restore of an old backup if Drillbook cannot read the files", async () => {
+test("blames the restore of an old backup if the backup files are unreadable", async () => {
   const ledger = edited(await readRecording("stale-backup"), (entry) => {
     if (entry.kind !== "backups") return entry;
     return { ...entry, files: [], isComplete: false };
@@ -196,11 +196,11 @@ test("blames the restore of an old backup if Drillbook cannot read the files", a
   expect(judge(ledger).causes).toMatchObject([{ mistake: "restore-loses-writes", places: [{ line: 15 }] }]);
 });
 
-test("blames no step only because the run has stopped there", async () => {
+test("reports no cause if the only evidence is that the runbook stopped at a step", async () => {
   expect(judge(await readRecording("failed-gate")).causes).toBeUndefined();
 });
 
-test("says how to recover only while the cluster is still there", () => {
+test("shows how to recover while the drill is paused, but not in the final verdict", () => {
   const report = runReport(THREE_MISTAKES, judge(THREE_MISTAKES));
 
   expect(renderCause(report)).toMatch(/help: [^]*To recover from this state/);
@@ -222,7 +222,7 @@ test("links each state but the catch-all to a section of the docs", () => {
   }
 });
 
-test("advises no reload if the ledger does not show that there was none", async () => {
+test("suggests no daemon-reload unless the ledger shows that it was missing", async () => {
   const ledger = edited(await readRecording("drop-in-not-loaded"), (entry) =>
     entry.kind === "units-loaded" ? [] : entry,
   );
@@ -230,7 +230,7 @@ test("advises no reload if the ledger does not show that there was none", async 
   expect(judge(ledger).causes).toMatchObject([{ places: [{ line: 10 }], fix: null }]);
 });
 
-test("objects to the default peer URL if the cluster had more members", async () => {
+test("rejects the default peer URL if the cluster had several members", async () => {
   const ledger = edited(await readRecording("default-peer-url-alone"), (entry) =>
     entry.kind === "node" ? [entry, { ...entry, node: "n2", peerUrl: "https://n2:2380" }] : entry,
   );
@@ -270,7 +270,7 @@ test("blames the restore, and not a step that moves its data and starts the memb
   expect(judge(ledger).causes).toEqual(judge(original).causes);
 });
 
-test("gives the least loss if some members lack writes and another cannot be read", async () => {
+test("reports a lower bound for the loss if one member cannot be read", async () => {
   const ledger = edited(await readRecording("no-restore"), (entry) =>
     entry.kind === "read-back-end" && entry.node === "n3" ? [] : entry,
   );
@@ -289,7 +289,7 @@ test.for([
   expect(judge(ledger).causes).toContainEqual(expect.objectContaining({ mistake: "open-to-others", fix }));
 });
 
-test("does not deny a revision bump that was too small", async () => {
+test("does not report a missing revision bump if the bump was only too small", async () => {
   const original = await readRecording("markdown.restore.no-bump");
   const backupRevision = "387";
   const ledger = edited(original, (entry) =>
@@ -321,13 +321,13 @@ test("quotes a long fatal error in full", async () => {
   expect(verdictOf(ledger)).toContain(`etcd logged: "failed to start: ${error}"`);
 });
 
-test("names no flag of the stand-in for k8s-dqlite", async () => {
+test("does not mention the flags of the simulated k8s-dqlite", async () => {
   const result = judge(await readRecording("microk8s-all-but-one-lost.archive-only.failed"));
 
   expect(JSON.stringify(result)).not.toMatch(/set db to|db was|"name":"db"/);
 });
 
-test("does not deny the restarts of an interrupted run", async () => {
+test("reports restarts as unconfirmed if the run was interrupted during them", async () => {
   const ledger = await readRecording("undo-deletion");
   const entries = ledger.entries.filter((entry) => entry.kind !== "restart" || entry.event !== "steady-again");
 

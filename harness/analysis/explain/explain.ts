@@ -15,7 +15,10 @@ interface Explanation extends Diagnosis {
   readonly isSideEffect?: boolean;
 }
 
-/** Every cause that the run has evidence for, causes before consequences. The first one's first step is decisive. */
+/**
+ * Returns every cause that the run has evidence for, causes before consequences. The first step of the first cause is
+ * the one that the verdict blames.
+ */
 export function explain(run: FailedRun, mistakes: readonly Mistake[]): readonly Explanation[] {
   // All other rules compare the cluster with what it was before the fault.
   if (run.ledger.header.spec.replacesCluster) return [tooSlow(run)].filter((cause) => cause !== undefined);
@@ -59,7 +62,7 @@ function knownMistakesOf(run: FailedRun, mistakes: readonly Mistake[]): readonly
     const diagnosis = mistake.find?.(run);
     if (diagnosis === undefined) continue;
 
-    // A fix may quote an old value, which the user cannot paste if it has such an address.
+    // The user cannot paste a fix that contains an IP address which only this run had, e.g. in a quoted old value.
     const isPasteable = !ADDRESS_OF_RUN.test(diagnosis.fix ?? "");
     const fitsStore = !mistake.isFixForEtcd || run.program === "etcd";
     const fix = isPasteable && fitsStore ? diagnosis.fix : undefined;

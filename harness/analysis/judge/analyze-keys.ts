@@ -132,7 +132,7 @@ function analyzeMemberKeys(keys: Keys, facts: Facts, ruledOutDeletes: readonly W
     for (const [key, verdict] of newVerdicts) verdicts.set(key, verdict);
   }
 
-  // A key that the member may never have had does not show a part of a transaction.
+  // A missing key does not prove a partial transaction if the member may never have received that key.
   const firstLossMs = firstLossAfter(runbookStartMs, verdicts.values(), facts);
   const mayBeUnseen = (put: WriteEntry): boolean => mayBeLost(put) || put.atMs >= firstLossMs;
 

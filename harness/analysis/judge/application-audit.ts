@@ -24,9 +24,9 @@ export interface ApplicationAudit {
   readonly reads: Readonly<Record<ApplicationPass, Read | undefined>>;
   /** The writes that any of these reads lacks, by the time at which they were sent. */
   readonly lost: readonly Write[];
-  /** Those from before the backup. Without a backup, all. */
+  /** The lost writes that were made before the backup. Without a backup, all lost writes. */
   readonly required: readonly Write[];
-  /** Of the others, those that were back, or were made after the restore. No RPO excuses them. */
+  /** The other lost writes that had been restored, or were made after the restore. The RPO does not excuse them. */
   readonly afterRestore: readonly Write[];
   /** How many of the ids from before the first write any of these reads lacks. */
   readonly earlierCount: number;

@@ -38,7 +38,8 @@ export function asExpected(expected: ExpectedSpec, run: CheckedRun): ExpectedRes
     ? findings.filter((finding) => expectsFailure(finding) && finding.outcome === "passed")
     : [];
 
-  // Such a check may pass or fail, so it does not matter whether the host caused its failure. Where a runbook stops does.
+  // A check in mayAlsoFail may pass or fail, so an excused failure is fine. The exception is every-step-ran, because it
+  // matters where the runbook stopped.
   const isExcusedAndAllowed = (finding: Finding): boolean =>
     finding.isExcused === true && mayFail(finding) && finding.checkId !== "every-step-ran";
 

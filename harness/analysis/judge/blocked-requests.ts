@@ -6,7 +6,10 @@ import type { Evidence } from "./evidence.ts";
 
 type BlockedRequest = EntryOf<"blocked-request">;
 
-/** A request is refused at once, so a step that goes on for longer has got over it. etcdctl gives up after this time. */
+/**
+ * A blocked request is refused at once, so it cannot explain a step that fails more than this much later. This is also
+ * etcdctl's default timeout.
+ */
 const MAX_FAILURE_DELAY_MS = 5000;
 
 /** The request that was blocked in the last moments of the line at which the runbook stopped. */
@@ -31,7 +34,7 @@ function requestsOfSteps({ all }: Evidence): readonly BlockedRequest[] {
   const images = all("missing-images").flatMap((entry) => entry.images);
   const requests = all("blocked-request").filter((request) => !images.some((image) => isToRegistryOf(image, request)));
 
-  // What is also requested while no step runs comes from a service, a pod or a background job.
+  // Ignore destinations that are also requested while no step runs. Those requests come from a service, a pod or a job.
   const backgroundRequests = requests.filter((request) => !steps.some((step) => isDuring(step, request)));
   const backgroundIds = new Set(backgroundRequests.map(({ destinationId }) => destinationId));
   return requests.filter(({ destinationId }) => !backgroundIds.has(destinationId));

@@ -96,7 +96,10 @@ function failedRunOf(evidence: Evidence, failures: readonly Finding[]): FailedRu
   };
 }
 
-/** A runbook may stop a timer or set a flag for a while. That counts only if it got as far as the recovery. */
+/**
+ * The side effects to report. A runbook may stop a timer or set a flag temporarily, so those count only if it was not
+ * cut short.
+ */
 function lastingSideEffectsOf(evidence: Evidence): readonly Difference[] {
   const isCutShort = evidence
     .all("step")

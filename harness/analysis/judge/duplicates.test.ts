@@ -26,12 +26,12 @@ describe("findDuplicatePut", () => {
     ["+a", 0, "11", "2", "rewritten"],
     ["+a +a", 1, "11", "2", null],
     ["+a +a", 1, "11", "3", "put-again"],
-    // Of a write that nobody was told the revision of, the count tells all the same.
+    // An unanswered put has no known revision, but the key's version still shows whether it was applied twice.
     ["+u", 0, "99", "1", null],
     ["+u", 0, "99", "2", "put-again"],
     ["+a +u", 1, "99", "2", null],
     ["+a +u", 1, "99", "3", "put-again"],
-    // The put of unknown outcome came after the one that is held, so it is not among those that made it.
+    // The unanswered put was sent after the stored one, so it does not count towards the key's version.
     ["+a +u", 0, "10", "1", null],
     ["+a +u", 0, "10", "2", "put-again"],
     // Whatever was sent before may have been applied, refused or not, and a delete may have been lost.
@@ -40,7 +40,7 @@ describe("findDuplicatePut", () => {
     ["+a -a +a", 2, "12", "1", null],
     ["+a -a +a", 2, "12", "2", null],
     ["+a -a +a", 2, "12", "3", "put-again"],
-    // A count beyond what a number holds exactly.
+    // A version above Number.MAX_SAFE_INTEGER.
     ["+a", 0, "10", "9007199254740993", "put-again"],
   ])(
     "classifies %s with v%i stored at revision %s and version %s as %s",

@@ -56,7 +56,7 @@ function wipedLedger(): Ledger {
   return withSpec(withEntries(unlogged, added), { recoveryPoint: { kind: "everything", description: "all" } });
 }
 
-test("takes no wiped key for a transaction's delete", () => {
+test("passes transactions-atomic when the fault wiped the keys", () => {
   expect(findingOf(wipedLedger(), "transactions-atomic").outcome).toBe("passed");
 });
 
@@ -67,7 +67,7 @@ test("names the members that no step has restored", () => {
   });
 });
 
-test("opens with the stop if the runbook has restored nothing", () => {
+test("starts the headline with the failed step if the runbook has restored nothing", () => {
   const stopped = patchEntries(wipedLedger(), "step", { part: "recovery" }, { exitCode: 1 });
 
   expect(runReport(stopped, judge(stopped)).headline).toMatch(

@@ -40,7 +40,7 @@ export interface Evidence {
   readonly recovery: Recovery;
   readonly timeline: Timeline;
   readonly audit: WriteAudit;
-  /** What a sentence calls the node: short for `hostName(ledger, node)`. */
+  /** The node's name in messages. Short for `hostName(ledger, node)`. */
   hostOf(node: string): string;
   all<K extends EntryKind>(kind: K): readonly EntryOf<K>[];
   /** Returns the ledger entries of one kind that were recorded between the fault and the end of the recovery. */

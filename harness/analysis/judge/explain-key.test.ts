@@ -26,7 +26,7 @@ const rows: readonly (readonly [writes: string, state: string, expected: Row])[]
   ["+a -a +a", "absent", { lost: [2] }],
   ["+a -a +a", "v0", { lost: [1, 2], resurrected: true }],
   ["-a", "absent", {}],
-  // A trailing write of unknown outcome: both worlds are fine.
+  // The last write got no reply, so it may or may not have been applied.
   ["+u", "v0", { applied: true }],
   ["+u", "absent", { applied: false }],
   ["+a +u", "v1", { applied: true }],
@@ -48,7 +48,7 @@ const rows: readonly (readonly [writes: string, state: string, expected: Row])[]
   ["+r", "v0", { visible: 0 }],
   ["+a +r", "v1", { visible: 1 }],
   ["+a +r +a", "v1", { visible: 1, lost: [2], resurrected: true }],
-  // A value of nobody.
+  // A value that no client wrote.
   ["+a", "foreign", { phantom: true, lost: [0] }],
   ["+u", "foreign", { phantom: true, applied: false }],
   ["+r", "foreign", { phantom: true }],

@@ -22,7 +22,10 @@ export function stopResultOf(evidence: Evidence, explanation: Explanation): Pick
   return { stop: mayFail === undefined ? stop : { ...stop, mayFail } };
 }
 
-/** Any other failed command has left its work undone, and `mayFail` would hide that. */
+/**
+ * Suggests `mayFail` only for a diagnostic command or one that changed the membership. Any other failed command has
+ * left its work undone, and `mayFail` would hide that.
+ */
 function offerMayFail(evidence: Evidence, stop: StepEntry, explanation: Explanation): string | undefined {
   if (stop.mayFailEdit === undefined || hasFailedStart(evidence, stop, explanation)) return undefined;
 
@@ -36,7 +39,7 @@ function offerMayFail(evidence: Evidence, stop: StepEntry, explanation: Explanat
 
   if (!isDiagnostic || hasFoundFailedRecovery(evidence, explanation)) return undefined;
 
-  // The command may have asked the wrong member, and its answer may be needed.
+  // If a member was serving, the failure was not due to an outage: the command may have asked the wrong member.
   if (hasServedDuring(evidence, stop)) return undefined;
 
   return `This is a diagnostic command, which can fail during an outage. ${offer}`;
@@ -60,14 +63,17 @@ function hasFailedStart(
 
 /** Whether any member accepted a write while the step ran. */
 function hasServedDuring({ all, spec }: Evidence, { atMs, startMs }: StepEntry): boolean {
-  // A quick step fits between two probes.
+  // Extend the span by one period, because a quick step can fall between two probes.
   const untilMs = atMs + spec.serviceProbe.periodMs;
   return all("service-probe").some(
     ({ ok, sentAtMs }) => ok === true && (startMs ?? atMs) <= sentAtMs && sentAtMs <= untilMs,
   );
 }
 
-/** A diagnostic command is right to fail after a known mistake, or if no later step could repair the cluster. */
+/**
+ * Whether a diagnostic command failed because the recovery had failed: a cause is known, or no remaining step could
+ * have repaired the cluster.
+ */
 function hasFoundFailedRecovery({ all }: Evidence, { causes }: Explanation): boolean {
   const hasWorkLeft = all("step").some(({ mutates, status }) => status === "skipped" && mutates);
   return causes !== undefined || !hasWorkLeft;

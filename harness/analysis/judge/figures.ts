@@ -65,7 +65,7 @@ export type Defect = "lost-data" | "dead-application" | "dead-service" | "new-vo
 
 /** The acknowledged writes that the store or the application has lost. */
 export interface Loss {
-  /** The store's or the application's. */
+  /** The name of the store or of the application. */
   readonly name: string;
   readonly acknowledged: number;
   /** How many are proven lost, including an application's rows from before the drill. Undefined if nothing is known. */
@@ -131,7 +131,7 @@ export interface Conditions {
   readonly timeSpentMs: TimeSpent;
 }
 
-/** These also fail if only the RPO is missed. */
+/** The checks that also fail if the only problem is a missed RPO. */
 const RPO_CHECKS: ReadonlySet<CheckId> = new Set(["loss-within-objective", "application-data-kept"]);
 
 /** Derives the figures from a run's result. */

@@ -69,7 +69,10 @@ export function hasMissedAlert({ all, ledger, spec }: Evidence): boolean {
   return waitsForAlert && hasSkippedRunbook && !wasRunLater && all("detection").length === 0;
 }
 
-/** An error is recorded after the teardown, so it counts from the start of the phase that it names or has ended. */
+/**
+ * The earliest time at which a run error can have happened. Errors are recorded only after the teardown, so this is the
+ * start of the phase that the error names or has ended.
+ */
 function earliestTimeOf(error: EntryOf<"run-error">, { all }: Evidence): number {
   // An error of the whole run, such as a ledger that somebody else wrote to, has no known beginning.
   if (error.phase === "run") return 0;

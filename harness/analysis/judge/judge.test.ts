@@ -207,7 +207,7 @@ describe("the write audit", () => {
         expect(audit.lost?.high).toBe((audit.lost?.low ?? 0) + (audit.unknownLost ?? 0));
         expect(result.outcome).toBe(puts.length === 0 ? "passed" : "failed");
 
-        // Every last acknowledged put that was taken is lost, on exactly the members it was taken from.
+        // lost-keys.txt lists every removed put, and names the member that lacks it.
         const lines = lostKeysText(ledger).split("\n").filter(Boolean);
         for (const put of puts) {
           const line = lines.find((text) => text.startsWith(`${put.key}: put #${put.id} `));
@@ -287,7 +287,7 @@ describe("the write audit", () => {
 });
 
 describe("the recovery point", () => {
-  /** Writes that were acknowledged last before the fault, all of them gone, with the point set before them. */
+  /** Remove the last writes that were acknowledged before the fault, and put the recovery point before them. */
   const tail = acknowledgedLast.filter((entry) => entry.op === "put" && entry.atMs < AT.injecting && entry.atMs > 9500);
   const point = String(
     tail.reduce(

@@ -150,7 +150,7 @@ function reaching(status: MemberStatus): MemberStatus {
 
 type Hidden = readonly [what: string, check: CheckId, ledger: () => Ledger];
 
-/** Behind an expected failure to converge. */
+/** Defects that an expected failure of `converged` must not hide. */
 const BEHIND_CONVERGED: readonly Hidden[] = [
   [
     "a loss on a member that served, whose read-back the harness gave up",
@@ -284,7 +284,7 @@ const BEHIND_CONVERGED: readonly Hidden[] = [
   ],
 ];
 
-/** Behind an expected failure to survive the restart. */
+/** Defects that an expected failure of `survives-rolling-restart` must not hide. */
 const BEHIND_THE_RESTART: readonly Hidden[] = [
   [
     "a loss on a member whose read-back before the restart was missed",

@@ -16,7 +16,7 @@ import { lossRanges, lostTimeMs, type MissingWrites } from "./loss-ranges.ts";
 
 const BOTH = { guaranteed: true, afterRecoveryPoint: true };
 
-/** A put of a key of its own, unless named: sent, and answered or given up. */
+/** Builds a put with its send and end times. It gets its own key unless `changes` names one. */
 const write = (id: number, sentAtMs: number, atMs: number, changes: Partial<WriteEntry> = {}): WriteEntry => ({
   kind: "operation",
   transaction: null,
@@ -104,7 +104,7 @@ describe("the write totals", () => {
     operation.transaction === null &&
     writes.every((other) => other === operation || other.key !== operation.key);
 
-  /** One put that is gone, and of which nobody knows whether it was written. */
+  /** Removes a put from the read-backs and records it as unanswered, so it may never have been applied. */
   const withMissingUnansweredPut = (operation: OperationEntry): Ledger =>
     mapEntries(
       withReadBackKeys(healthy, (items) => items.filter((item) => item.key !== operation.key)),

@@ -42,7 +42,7 @@ test("fails a run that the user stops at a failed step", () => {
   expect(judge(afterFailedStep("stop"))).toMatchObject({ outcome: "failed", person: { hasRecovered: false } });
 });
 
-test("does not hold a pause against the RTO", () => {
+test("does not count a manual pause towards the RTO", () => {
   expect(judge(withSpec(afterFailedStep("retry"), tooSlow)).person).toEqual({ hasRecovered: true });
 });
 

@@ -86,7 +86,8 @@ const warmUpServedShare = memoize(({ all, ledger, startingNodes }: Evidence): nu
   const warmUpProbes = all("service-probe").filter(({ atMs, sentAtMs }) => sentAtMs >= fromMs && atMs <= untilMs);
   const probes = startingNodes.flatMap((member) => {
     const ownProbes = warmUpProbes.filter(({ node }) => node === member);
-    // A member that the backup has stopped takes a while to come back.
+    // Ignore probes before the member's first success, because one that the backup steps stopped takes a while to
+    // return.
     const backAtMs = ownProbes.find(({ ok }) => ok === true)?.sentAtMs ?? fromMs;
     return ownProbes.filter(({ sentAtMs }) => sentAtMs >= backAtMs);
   });
@@ -103,7 +104,7 @@ export function describeNoise(evidence: Evidence, span: Span): string | undefine
   return lagMs > MAX_LAG_MS ? `Drillbook stalled for ${formatMs(lagMs)}` : undefined;
 }
 
-/** The span in which slowness can explain that the cluster is down. Undefined if a member has refused to start. */
+/** The span in which a slow host can explain that the cluster is down. Undefined if a member refused to start. */
 export function excusableSpan(evidence: Evidence, span: Span): Span | undefined {
   return hasRefusedStart(evidence, span.untilMs) ? undefined : span;
 }

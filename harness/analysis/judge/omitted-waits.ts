@@ -18,7 +18,7 @@ export function omittedWaitsOf(evidence: Evidence): OmittedWaits {
     totalMsByName.set(name, (totalMsByName.get(name) ?? 0) + durationMs);
   }
 
-  // A wait in the background counts only as far as it outlasts all that follows it.
+  // A background wait adds only the time by which it would outlast the rest of the recovery.
   const overhangs = ofRecovery
     .filter(({ isInBackground }) => isInBackground)
     .map(({ durationMs, name, startMs }) => {

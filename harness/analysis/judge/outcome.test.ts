@@ -335,7 +335,7 @@ test.for<[string, string, Ledger]>([
   expect(outcomeDespiteChecks(withAutomaticRestart(ledger))).toBe(outcome);
 });
 
-test("passes an idle runbook only if the drill expects every automatic restart", () => {
+test("passes a runbook that changes nothing only if all automatic restarts are expected", () => {
   const expected = withAutomaticRestart(IDLE_RUNBOOK, { isExpected: true });
 
   expect(outcomeDespiteChecks(expected)).toBe("passed");

@@ -33,7 +33,7 @@ export interface Reason {
 
 interface Decision {
   readonly outcome: Outcome;
-  /** Those that only make the run inconclusive come last. */
+  /** The problems that no check covers. Those that only make the run inconclusive come last. */
   readonly reasons: readonly Reason[];
 }
 
@@ -90,7 +90,7 @@ function findExcuse(evidence: Evidence, checkId: CheckId, { isProven, period }: 
   const backupLag = FAILED_BY_BACKUP_LAG.has(checkId) ? findBackupLag(evidence, provenLag) : undefined;
   if (backupLag !== undefined) return backupLag;
 
-  // Until the restore, missing data proves only the disaster.
+  // Before the restore, missing data is the fault's doing, and proves nothing about the runbook.
   if (isProven) return awaitsRestore(evidence.ledger) || hasMissedAlert(evidence) ? stopExcuse : undefined;
 
   return (

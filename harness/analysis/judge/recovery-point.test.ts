@@ -211,7 +211,7 @@ test.for<[PointKind, string, WriteEntry, boolean]>([
   expect(pointIn(ledger).isAfter(write)).toBe(isAfter);
 });
 
-test("knows no recovery point of a backup unless the drill has recorded one", () => {
+test("treats a backup's recovery point as unknown unless the drill has recorded it", () => {
   expect(pointIn(smallLedger("backup", BACKUP_AT_REVISION_5)).isKnown).toBe(false);
 });
 
@@ -228,7 +228,7 @@ test("finds no time from which writes must survive if the runbook never started"
   ).toBeNull();
 });
 
-test("requires of a backup the highest revision, even if a lower one was acknowledged later", () => {
+test("requires the highest revision in a backup, even if a lower one was acknowledged later", () => {
   const ledger = smallLedger("backup", [...BACKUP_AT_REVISION_5, put(6000, 4), put(7000, 6), recordedPoint()]);
 
   expect(pointIn(ledger).revision).toBe("5");
@@ -272,11 +272,11 @@ describe("a store without revisions", () => {
     return pointIn(smallLedger("survivor-commit", [kept, lost, keys, point], spec));
   }
 
-  test("lets go of only the writes that the survivor lacked", () => {
+  test("allows the loss of only those writes that the survivor lacked", () => {
     expect([kept, lost, put(9500, null)].map(pointWith([stored], 1).isAfter)).toEqual([false, true, false]);
   });
 
-  test("lets go of no write whose key had a foreign value on the survivor", () => {
+  test("allows no loss of a write if the survivor had an unknown value for its key", () => {
     expect(pointWith([{ ...stored, valueHash: "foreign" }], 1).isAfter(kept)).toBe(false);
   });
 

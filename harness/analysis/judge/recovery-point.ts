@@ -48,7 +48,10 @@ export function rollbackEndMs(ledger: Ledger, timeline: Timeline): number | null
   return Math.max(runbookStartedAtMs, ...shutdownTimes);
 }
 
-/** A store that has lost its data may start empty before the backup is restored, as by a kubelet or a new install. */
+/**
+ * Finds the first write to a store that lost its data and started empty before the restore, e.g. because a kubelet or a
+ * new install started it.
+ */
 function firstWriteToEmptiedStore(ledger: Ledger, { injectedAtMs }: Timeline): OperationEntry | undefined {
   const backupRevision = revisionOf(minBackupRevision(ledger) ?? "0");
 
@@ -92,7 +95,8 @@ export function pointOf(ledger: Ledger, timeline: Timeline, histories: WriteHist
     return { revision, isKnown: false, ...allMustSurvive(endMs !== null) };
   }
 
-  // A backup is older than the fault. What an emptied store has taken since then has low revisions.
+  // The backup predates the fault, so all later writes are newer than it, even if an emptied store gave them low
+  // revisions.
   const faultAtMs = recoveryPoint.kind === "backup" ? (timeline.injectedAtMs ?? Infinity) : Infinity;
   const isAfter = (write: WriteEntry): boolean =>
     write.atMs < endMs && (isPastRecoveryPoint(write) || (write.revision !== null && write.sentAtMs > faultAtMs));

@@ -18,7 +18,9 @@ function refuseEachOther(evidence: Evidence, untilMs: number): boolean {
   return new Set(clusterIds).size > 1;
 }
 
-/** A member also exits if its peers answer too slowly, but only after it has waited for them. */
+/**
+ * Whether a member exited right after its start. An exit after a longer wait may just mean that its peers were slow.
+ */
 function hasExitedAtStart(evidence: Evidence, untilMs: number): boolean {
   const { all, nodeInfos, spec } = evidence;
   const starts = nodeInfos.flatMap(({ node }) => futileStartsOf(node, evidence, untilMs));
@@ -45,7 +47,10 @@ function futileStartsOf(node: string, evidence: Evidence, untilMs: number): read
   return index < 0 ? [] : starts.slice(index);
 }
 
-/** An automatic restart may only repeat a crash that the fault has caused. It counts if the settings are new. */
+/**
+ * Whether a start counts as the runbook's. An automatic restart counts only if the settings have changed, because
+ * otherwise it may just repeat a crash that the fault caused.
+ */
 function isRequested({ actor, atMs, node }: ProcessEntry, { all }: Evidence): boolean {
   if (actor !== null) return actor !== "fault";
 

@@ -8,13 +8,13 @@ import { mayDiscard } from "./summary-outcome.ts";
 
 /** Whether a run has no verdict because it lacks evidence, or because the harness failed. */
 export function mayRetry(record: RunRecord, result: DrillResult, ledger: Ledger): boolean {
-  // What the runbook has done outside must not happen twice.
+  // With `allowOutside`, the runbook may have changed external systems, so it must not run twice.
   if (result.allowOutside) return false;
 
   const hasNoVerdict = record.outcome === "inconclusive" || record.outcome === "broken";
   if (!hasNoVerdict || record.problems.length > 0) return false;
 
-  // Another attempt would meet the same obstacle.
+  // A retry would hit the same unmet prerequisite.
   if (ledger.header.isRecording || entriesOf(ledger, "missing-dependency").length > 0) return false;
 
   if (record.outcome === "broken") return !wasStoppedBySandbox(evidenceOf(ledger));

@@ -55,7 +55,7 @@ export function createRollbackChecks(
 
   const findLaterPut = (storedKeys: MemberReadBack["stored"], write: WriteEntry): WriteEntry | null => {
     const put = findNewestSurvivingPut(storedKeys);
-    // An emptied store gives low revisions to later writes.
+    // Compare the times too, because an emptied store gives low revisions to later writes.
     const isLater = put !== null && put.atMs > write.sentAtMs && sortKey(put, "sentAtMs") > sortKey(write, "atMs");
     return isLater ? put : null;
   };

@@ -58,13 +58,13 @@ function findPodsWithoutClaim(evidence: Evidence): Pods {
   return podsAt(evidence, "after").filter(({ claims, hasController, hasService, name }) => {
     if (hasController) return false;
 
-    // Another claim is no substitute: it may hold only the backup.
+    // A different claim does not count, because it may hold only the backup.
     const hasClaimsOf = (pod: Pods[number]): boolean => pod.claims.every((claim) => claims.includes(claim));
 
     const oldPod = podsBefore.find((pod) => pod.name === name);
     if (oldPod !== undefined) return !hasClaimsOf(oldPod);
 
-    // Without a Service, a new pod is only a helper that the runbook has left.
+    // A new pod that is behind no Service is only a helper that the runbook left, so it does not count.
     return hasService && oldServers.length > 0 && !oldServers.some(hasClaimsOf);
   });
 }

@@ -219,7 +219,8 @@ function findWrongVersion(result: DrillResult, wanted: string | null): readonly 
   const versions = versionsOf(result, program);
   if (versions.length > 0 && versions.every((version) => matchesVersion(version, wantedVersion))) return [];
 
-  // A run that ended before its servers answered has a better reason.
+  // If the run ended before its servers reported a version, its own outcome explains more than a version mismatch
+  // would.
   if (versions.length === 0 && result.outcome !== "passed") return [];
   return [{ outcome: "broken", text: `The drill did not run with ${wanted}.` }];
 }

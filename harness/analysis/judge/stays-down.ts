@@ -17,13 +17,13 @@ interface Application {
   readonly name: string;
   /** What it does not do, such as `answered no request`. */
   readonly failure: string;
-  /** By the time at which they were sent. */
+  /** The requests, ordered by the time at which they were sent. */
   readonly requests: readonly Request[];
   readonly isFullWait: boolean;
   readonly details?: readonly string[];
 }
 
-/** Undefined if it answers, or never did. */
+/** Returns undefined if the application answers, or if it did not answer before the fault either. */
 export function judgeStaysDown(evidence: Evidence, application: Application): CheckResult | undefined {
   const { details = [], failure, isFullWait, name, requests } = application;
   const { injectedAtMs } = evidence.timeline;

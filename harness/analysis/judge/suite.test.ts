@@ -70,7 +70,7 @@ describe("several drills", () => {
     const suite = judged([not, ...each().slice(1)], { drills: ids, seeds: 1 });
 
     expect(suite).toMatchObject({ outcome: all, drills: [{ outcome: own }, {}, {}] });
-    // It is not tried with other seeds, and alone it is no pass.
+    // Such a drill is not required to run with other seeds, and a suite with only this drill does not pass.
     expect(judged([not], { drills: ["a"], seeds: 3 }).drills[0]).toMatchObject({ outcome: own, reasons: [] });
     expect(judged([not], { drills: ["a"] }).outcome).not.toBe("passed");
   });

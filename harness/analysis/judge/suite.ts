@@ -106,7 +106,7 @@ function isSameDrill(first: DrillVersion, second: DrillVersion): boolean {
   return first.drillId === second.drillId && first.version === second.version;
 }
 
-/** The drills with a run that was skipped without `--allow-skips`. A control that does not apply to its drill is none. */
+/** The drills with a run that was skipped without `--allow-skips`. Skipped control runs don't count. */
 export function forbiddenSkipsOf({ drills, request }: Pick<SuiteResult, "drills" | "request">): readonly SuiteDrill[] {
   if (request.allowSkips) return [];
 
@@ -211,7 +211,10 @@ function failedControlReason({ control }: RunRecord): Reason {
   };
 }
 
-/** Another drill, in another shard perhaps, may have followed another version of the same file. */
+/**
+ * Detects a runbook that was edited between runs. Compares with all runs, because a drill in another shard may have
+ * used a different version of the same file.
+ */
 function findRunbookChange(runs: readonly RunRecord[], allRuns: readonly RunRecord[]): readonly Reason[] {
   const wasEdited = runs.some((run) => allRuns.some((other) => useDifferentVersions(run, other)));
   if (!wasEdited) return [];

@@ -1,4 +1,4 @@
-/** Generates sets of judged runs, and checks that no summary is greener than its runs. */
+/** Generates sets of judged runs, and checks that a summary's outcome is never better than that of its runs. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
@@ -51,7 +51,10 @@ const WITHOUT_FAILURE = new Set<Kind>(["passed", "failed as declared", "excused"
 
 const anyKind = fc.constantFrom(...KINDS);
 const unexcusedFailure = anyKind.filter((kind) => !WITHOUT_FAILURE.has(kind));
-/** Among uniformly drawn runs, a second failure would mostly cover for one that a summary has dropped. */
+/**
+ * Generate mostly passes. With uniformly drawn runs, a second failure would usually hide that a summary dropped the
+ * first.
+ */
 const mostlyPassed = fc.oneof(
   { arbitrary: fc.constant<Kind>("passed"), weight: 20 },
   { arbitrary: anyKind, weight: 1 },

@@ -1,6 +1,6 @@
 /**
- * The one rule for a set of runs: no summary is greener than its runs. Suites, `merge`, `compare` and `rto` use it.
- * outcome.ts has the rule for a single run.
+ * Decides the outcome of a set of runs, which is never better than that of the runs themselves. Suites, `merge`,
+ * `compare` and `rto` use it. outcome.ts has the rule for a single run.
  */
 import { worstOutcome, type Outcome } from "../../core/index.ts";
 import type { DrillResult, Finding } from "./result.ts";

@@ -49,7 +49,10 @@ export function findPodAwaitedByStep(
   return waitingPodsOf(evidence).find((pod) => pod.createdAtMs <= endMs && wasCreatedByRunbook(pod, evidence));
 }
 
-/** Besides a schedule, only the runbook creates pods with new images while one of its steps runs. */
+/**
+ * Whether a pod was created while a step ran. Apart from a schedule, only the runbook creates pods with new images
+ * then.
+ */
 function wasCreatedByRunbook({ createdAtMs, owner }: WaitingPod, { all }: Evidence): boolean {
   const ranAtCreation = ({ endMs, startMs }: StepEntry): boolean =>
     startMs !== null && endMs !== null && startMs <= createdAtMs + TIMESTAMP_PRECISION_MS && createdAtMs <= endMs;

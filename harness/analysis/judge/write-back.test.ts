@@ -46,7 +46,7 @@ test.each([
   expect(writeBackFrom("backup").hasReplaced(putAt(atMs), seen)).toBe(isExcused);
 });
 
-test("explains nothing if the drill restores no backup", () => {
+test("explains no rewritten key if the drill restores no backup", () => {
   expect(writeBackFrom("nothing").explains({ key: "k", valueHash: "20", revision: "55" })).toBe(false);
 });
 
@@ -56,7 +56,7 @@ function failedChecksOf(ledger: Ledger): readonly string[] {
   return judge(ledger).findings.flatMap(({ checkId, outcome }) => (outcome === "failed" ? checkId : []));
 }
 
-test("fails only for the revisions if the backup is written into a new store", () => {
+test("fails only the revision and watch checks if a backup is written into a new store", () => {
   expect(failedChecksOf(REINSTALLED)).toEqual(["revision-monotonic", "watches-complete"]);
   expect(judge(REINSTALLED).causes).toMatchObject([{ mistake: "revision-reset" }]);
 });

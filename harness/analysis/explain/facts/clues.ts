@@ -34,7 +34,7 @@ export interface Clue {
   readonly setting?: string;
   /** The names, values and paths by which an error may refer to it. */
   readonly terms: readonly string[];
-  /** Whether a sound recovery does the like. */
+  /** Whether a correct recovery makes this kind of change too, so that it is less suspicious. */
   readonly isUsual: boolean;
 }
 
@@ -117,12 +117,15 @@ function* repeatedSettings(run: FailedRun, { before, isRunning }: MemberFacts, n
   }
 }
 
-/** As a flag, and as the end of a variable. */
+/** Returns a setting's name as a flag and as the suffix of an environment variable, e.g. `data-dir` and `DATA_DIR`. */
 function spellingsOf(name: string): readonly string[] {
   return [name, name.toUpperCase().replaceAll("-", "_")];
 }
 
-/** An error names one item of a list, and an address without its scheme. */
+/**
+ * Returns the parts of `value` that `oldValue` lacks. Splits lists and URLs, because an error message may quote only
+ * one list item, or an address without its scheme.
+ */
 function newPartsOf(value = "", oldValue = ""): readonly string[] {
   return value.split(/,|=|\w+:\/\//).filter((part) => !oldValue.includes(part));
 }
@@ -163,7 +166,7 @@ function fileClues(run: FailedRun, member: MemberFacts, now: MemberState | undef
   const ofFolders = namedPaths.flatMap((path) => accessCluesAbove(run, node, path));
   const ofFiles = unique([...settingPaths, ...tlsPaths, ...pathsInFolders, ...namedPaths]).flatMap((path) => {
     const removal = removalOf(run, { node, path });
-    // An edit of the settings that misses is a clue. A certificate that is replaced by its own copy is none.
+    // An edit that left a settings file unchanged is a clue. Replacing a certificate with an identical copy is not.
     const ignored = tlsPaths.includes(path) ? ["moved", "unchanged"] : ["moved"];
     const history = historyOf(run, { node, path }).filter(({ change }) => !ignored.includes(change));
     const changes = removal ? [removal] : history;
@@ -205,7 +208,7 @@ function describeRemoval({ count, left, part }: NonNullable<FileChange["removedF
   return part === "log" && left > 0 ? `${plural(count, "segment")} of the log` : `the ${part}`;
 }
 
-/** The words in which a store speaks of its data. */
+/** Words that show that a store's error message is about its data. */
 const DATA_TERMS = ["snapshot", "wal", "database", "backend", "raft log", "segment"];
 
 function* dataClues(run: FailedRun, member: MemberFacts): Iterable<Clue> {
@@ -242,7 +245,10 @@ function describeDataChange(run: FailedRun, member: MemberFacts, change: FileCha
     : describeChange(change);
 }
 
-/** Whether a step has changed the data in place, and what is left has no log, or still has the fault's damage. */
+/**
+ * Whether a step changed the data directory in place, and the remaining data has no log or is still damaged by the
+ * fault.
+ */
 function keepsPartOfOldData(run: FailedRun, member: MemberFacts): boolean {
   const { dataWrite, firstStart, restore } = member;
   const isInPlace = restore === undefined && dataWrite?.before?.type === "data";

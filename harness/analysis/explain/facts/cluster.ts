@@ -26,12 +26,18 @@ export function narrowByOutput(
 
 const MAX_LINES_IN_POLL = 2;
 
-/** Without a leader, the member list is seen late or not at all, so every step of the outage may have changed it. */
+/**
+ * Whether the steps span few enough lines to be blamed for a membership change. Without a leader, the member list is
+ * seen late or not at all, so any step of the outage may have changed it.
+ */
 export function fitInOnePoll(steps: readonly StepEntry[]): boolean {
   return new Set(steps.map(lineOf)).size <= MAX_LINES_IN_POLL;
 }
 
-/** It asks every member, since a cluster of one loses its leader when a second is added. */
+/**
+ * Finds the steps that added a member. Uses every member's list and not just the leader's, because a single-member
+ * cluster loses its leader when a second member is added.
+ */
 export function stepsThatAdded(run: FailedRun, { memberId }: ListedMember): readonly StepEntry[] {
   const probes = probesInRecovery(run).filter(({ statuses }) => statuses.some(({ members }) => members !== null));
   const index = probes.findIndex(({ statuses }) =>
@@ -58,7 +64,7 @@ export function membersWithData(run: FailedRun): readonly MemberFacts[] {
   );
 }
 
-/** The member list at the end of the recovery, as a member that serves has it, or else any with data. */
+/** The member list at the end of the recovery, as reported by a serving member, or else by any member with data. */
 export function listedMembers(run: FailedRun): readonly ListedMember[] {
   const reporters = membersWithData(run).filter(({ status }) => status?.members);
   const reporter = reporters.find(({ isServing }) => isServing) ?? reporters[0];
@@ -80,14 +86,14 @@ export function hasStartedEmpty({ firstStart }: MemberFacts): boolean {
   return firstStart?.data?.found === "empty" || firstStart?.data?.found === "missing";
 }
 
-/** The members that started without data while no other had any, if that did harm. */
+/** The members that started without data while no other member had any, if that caused a failure. */
 export function emptyFounders(run: FailedRun): readonly StartedMember[] {
   const started = startedMembers(run);
   // `microk8s dbctl restore` fills a store that has started empty. Reads may miss a key until then.
   const hasCausedFailure = run.hasFailed("converged") || run.lostWrites.length > 0;
   if (!hasCausedFailure || !started.every(hasStartedEmpty) || membersWithData(run).length > 0) return [];
 
-  // A member that exits at once has not started, whatever its folder held.
+  // Leave out a member that exited right after its start: it founded no cluster, whatever its data directory held.
   return started.filter(({ firstStart, isRunning }) => isRunning || hasAnsweredSince(run, firstStart));
 }
 
@@ -105,7 +111,7 @@ export function advertisedPeerUrl({ peerUrl, start }: MemberFacts): string {
   return start?.settings["initial-advertise-peer-urls"] ?? peerUrl;
 }
 
-/** Puts the address for a node's name, as etcd does before it compares URLs. */
+/** Replaces a node's name in a URL with its IP address, as etcd does before it compares URLs. */
 export function resolveUrl({ ledger }: FailedRun, url: string): string {
   const host = URL.parse(url)?.hostname;
   const named = entriesOf(ledger, "node").find(({ node }) => node === host);
@@ -115,12 +121,15 @@ export function resolveUrl({ ledger }: FailedRun, url: string): string {
 /** What clients say when the cluster does not serve. */
 const UNREACHABLE = /deadline exceeded|connection.* refused|is unhealthy/;
 
-/** Whether the step at which the runbook stopped has only found the cluster down. */
+/** Whether the step at which the runbook stopped failed only because the cluster was down. */
 export function stoppedAtOutage({ failedStep }: FailedRun): boolean {
   return UNREACHABLE.test(failedStep?.outputTail ?? "");
 }
 
-/** Whether the runbook has ended, or got no further than to wait for the cluster. After any other failure, it may go on. */
+/**
+ * Whether the runbook finished, or stopped only because the cluster did not come up. After any other failure, the steps
+ * that never ran might have done what seems to be missing.
+ */
 export function hasRunItsCourse(run: FailedRun): boolean {
   const { failedStep } = run;
   if (failedStep === undefined) return true;

@@ -8,10 +8,10 @@ type LoggedProblem = EntryOf<"trouble">;
 
 const MAX_QUOTE_LENGTH = 220;
 
-/** The kinds of problem, the most telling last. */
+/** The kinds of logged problem, from the least to the most informative. */
 const RANKS = ["symptom", "warning", "exit code", "reason", "kubelet", "fatal", "fatal with a reason"] as const;
 
-/** Every outage brings these, whatever its cause. */
+/** Log messages that appear in every outage, and so say nothing about its cause. */
 const SYMPTOMS = [
   /deadline exceeded|context canceled|timed out|timeout/i,
   /connection refused|connection reset|broken pipe|\bEOF\b/,
@@ -25,7 +25,7 @@ const SYMPTOMS = [
 /** These report a slow request, and give no reason. */
 const SLOW_REQUEST = /^request stats$|took too long/;
 
-/** What a node's logs have said since its last start, the most telling first. */
+/** The problems in a node's logs since its last start, the most informative first. */
 export function loggedProblemsOf(run: FailedRun, member: MemberFacts): readonly LoggedProblem[] {
   const { firstStart, node } = member;
   const isRestart = failsAtRestart(run, member);
@@ -36,7 +36,7 @@ export function loggedProblemsOf(run: FailedRun, member: MemberFacts): readonly 
   const entries = entriesOf(run.ledger, "trouble").filter((problem) => problem.node === node);
   const latest = new Map(entries.map((problem) => [problem.troubleId, problem]));
   const rankOf = (problem: LoggedProblem): number => RANKS.indexOf(kindOf(problem));
-  // A member that runs repeats its complaint. One that exits says it last.
+  // For a running member, prefer the most frequent message. For a member that has exited, prefer the last one.
   const weightOf = ({ count, lastAtMs }: LoggedProblem): number => (member.isRunning ? count : lastAtMs);
 
   return (
@@ -71,7 +71,7 @@ export function wordsOf({ error, message }: LoggedProblem): string {
   return error === null || message.endsWith(error) ? message : `${message}: ${error}`;
 }
 
-/** The most telling words about a member, if its logs have any. */
+/** The log message that best explains a member's failure, if there is one. */
 export function quoteOf(run: FailedRun, member: MemberFacts): string | undefined {
   const [problem] = loggedProblemsOf(run, member);
   return problem === undefined || isLeftDown(run, member) ? undefined : withoutStructs(wordsOf(problem));
@@ -89,7 +89,7 @@ function withoutStructs(words: string): string {
   return prose.replaceAll(/\s+/g, " ").trim();
 }
 
-/** Keeps both ends, since Go's errors end with their reason. */
+/** Shortens a message by cutting out its middle, because Go errors end with their root cause. */
 export function shorten(words: string): string {
   const half = MAX_QUOTE_LENGTH / 2;
   const line = withoutStructs(words);
@@ -138,7 +138,10 @@ function conditionOf(run: FailedRun, member: MemberFacts): string {
   return hasAnsweredSince(run, member.start) ? "exits" : "does not start";
 }
 
-/** E.g. `etcd does not start on n1 and n2: "permission denied".` It names the members that fare as the first does. */
+/**
+ * Describes the first member's failure, and names all members that fail in the same way.
+ * E.g. `etcd does not start on n1 and n2: "permission denied".`
+ */
 export function describeFailureState(run: FailedRun, members: readonly MemberFacts[]): string {
   const [alike = []] = groupByFailureState(run, members);
   const [first] = alike;

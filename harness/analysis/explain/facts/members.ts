@@ -36,7 +36,9 @@ export interface MemberFacts {
   readonly dataWrite: FileChange | undefined;
   /** The restore that this data comes from. Undefined for a copy of a member's folder. */
   readonly restore: FileChange | undefined;
-  /** The first start after the steps had last replaced the data. A later one finds what the member has made of it. */
+  /**
+   * The first start after the steps last replaced the data. At later starts, the member itself has changed that data.
+   */
   readonly firstStart: MemberState | undefined;
   /** At the end of the recovery. */
   readonly status: MemberStatus | undefined;
@@ -49,7 +51,9 @@ export interface StartedMember extends MemberFacts {
   readonly firstStart: MemberState;
 }
 
-/** One write may time out on a healthy member. */
+/**
+ * How many of a member's last probes to look at. One is not enough, because a write can time out on a healthy member.
+ */
 const LAST_PROBES = 5;
 /** From the request to start a service until systemd forks it. */
 const FORK_DELAY_MS = 15;
@@ -169,7 +173,7 @@ function startsOf(run: FailedRun, node: string, states: readonly MemberState[]):
   const starts = earlier.filter(({ startedAtMs }) => startedAtMs >= sinceMs);
   if (starts.length > 0) return starts;
 
-  // A start that finds the same as the one before has no state of its own.
+  // The ledger has no new state for a start that finds everything unchanged, so reuse the previous start's state.
   const repeated = earlier.at(-1);
   const event = processEventsOf(run, node).findLast((entry) => entry.event === "started" && entry.atMs >= sinceMs);
   return repeated && event ? [{ ...repeated, startedAtMs: startTimeOf(event) }] : [];
@@ -223,7 +227,10 @@ export function restoreOf(run: FailedRun, write: FileChange): FileChange | undef
   return stagedRestoreOf(run, origin) ?? origin;
 }
 
-/** If one step brings the data and starts the member, the data is no longer like its source when it is first seen. */
+/**
+ * Finds the restore behind data that a single step both put in place and started the member on. The member has changed
+ * such data before Drillbook first sees it, so it no longer matches its source.
+ */
 function stagedRestoreOf(run: FailedRun, arrival: FileChange): FileChange | undefined {
   const { atMs, node, steps } = arrival;
   const isStartedAtOnce = entriesOf(run.ledger, "member-state").some(
@@ -235,7 +242,7 @@ function stagedRestoreOf(run: FailedRun, arrival: FileChange): FileChange | unde
     .findLast((change) => change.atMs < atMs && change.path !== arrival.path);
   if (!isStartedAtOnce || staged === undefined) return undefined;
 
-  // If it stays where it was, it may have been only a trial.
+  // If the restored directory was not moved away, that restore may have been only a test, so blame both steps.
   const isMoved = removalOf(run, { node, path: staged.path })?.steps.some((step) => steps.includes(step));
   return isMoved ? staged : { ...arrival, steps: [...staged.steps, ...steps] };
 }

@@ -10,7 +10,7 @@ interface Move {
   readonly member: StartedMember;
   readonly from: EntryOf<"node">;
   readonly to: EntryOf<"node-moved">;
-  /** Those that put the new address into its settings. */
+  /** The steps that put the new address into the member's settings. */
   readonly steps: readonly StepEntry[];
 }
 

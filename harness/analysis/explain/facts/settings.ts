@@ -13,7 +13,7 @@ import type { StepEntry } from "../../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import { stepsThatStarted, verbOfStart, type StartedMember } from "./members.ts";
 
-/** The file that gives a setting, or else the one that gives most. */
+/** The file that defines a setting or, if none does, the file that defines the most settings. */
 export function fileOfSetting({ settingFiles }: MemberState, name: string): string {
   const [mainFile] = settingFiles.toSorted((first, second) => second.names.length - first.names.length);
   const file = settingFiles.find(({ names }) => names.includes(name)) ?? mainFile;
@@ -30,7 +30,9 @@ interface Blame {
   readonly action: string;
 }
 
-/** Blames a wrong setting on the edit that made it, on one that missed it, or else on the start. */
+/**
+ * Blames a wrong setting on the edit that set it, on an edit that failed to change it, or else on the member's start.
+ */
 export function blameSetting(run: FailedRun, member: StartedMember, name: string): Blame {
   const { before, firstStart: start, node } = member;
   const value = start.settings[name] ?? "unset";

@@ -2,7 +2,10 @@
 import { stepsOf, type Difference } from "../../changes/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 
-/** Names each side effect once, for the first node that has it. The summary has the first, and the background the others. */
+/**
+ * Builds a diagnosis from side effects, naming each once, for the first node that has it. The first side effect goes
+ * into the summary, and the others into the background.
+ */
 export function blameSideEffects(
   sideEffects: readonly Difference[],
 ): Pick<Diagnosis, "background" | "sideEffects" | "steps" | "summary"> {
@@ -15,7 +18,9 @@ export function blameSideEffects(
   return { summary, background, steps: stepsOf(sideEffects), sideEffects };
 }
 
-/** Only those whose steps are known, since a rule says what the runbook did. */
+/**
+ * The side effects of these kinds that can be attributed to a step, because a diagnosis must say what the runbook did.
+ */
 export function sideEffectsOf(run: FailedRun, ...kinds: readonly Difference["kind"][]): readonly Difference[] {
   return run.sideEffects.filter(({ kind, steps }) => kinds.includes(kind) && steps.length > 0);
 }

@@ -23,7 +23,10 @@ export function lastWordsOf({ outputTail }: Pick<StepEntry, "outputTail">): stri
   return line && shorten(messageIn(line));
 }
 
-/** In the words of Go's runtime. A C library such as dqlite prints its failed assertion before it aborts. */
+/**
+ * Finds the reason for a crash in the output of Go's runtime. A C library such as dqlite prints its failed assertion
+ * before it aborts.
+ */
 function crashReasonIn(lines: readonly string[]): string | undefined {
   const index = lines.findLastIndex((line) => /^(?:panic|fatal error|SIG[A-Z]+): /.test(line));
   const report = lines[index];
@@ -38,7 +41,7 @@ function messageIn(line: string): string {
   return typeof error === "string" ? `${msg}: ${error}` : msg;
 }
 
-/** The steps that failed with a message, and after which the runbook went on. A later success of the line cancels that. */
+/** The steps that failed with an error message but did not stop the runbook. Omits a line that succeeded later. */
 export function ignoredFailures({ failedStep, ledger }: FailedRun): readonly StepEntry[] {
   // The failed tries of a wait are recorded after the one that succeeded.
   const steps = entriesOf(ledger, "step")
@@ -50,7 +53,7 @@ export function ignoredFailures({ failedStep, ledger }: FailedRun): readonly Ste
     [...lastRuns.values()]
       .filter(({ expect }) => expect === "any" || expect === "handled")
       .filter((step) => hasExitedWithError(step) && step.outputBytes > 0)
-      // The tries of a wait that has run out are where the runbook stopped.
+      // If a wait timed out, its failed attempts stopped the runbook, so they don't count as ignored.
       .filter((step) => failedStep === undefined || lineOf(step) !== lineOf(failedStep))
   );
 }
@@ -85,7 +88,10 @@ interface ChangedSubject extends Pick<FileChange, "atMs" | "steps"> {
   readonly subject: string;
 }
 
-/** Leaves out what also changed before the fault while no step ran, such as a timer's job and its backup file. */
+/**
+ * Drops units and paths that also changed before the fault while no step ran, such as a timer's job and its backup
+ * file.
+ */
 function withoutBackground({ timeline }: FailedRun, changes: readonly ChangedSubject[]): readonly ChangedSubject[] {
   const background = changes.filter(({ atMs, steps }) => atMs < (timeline.injectedAtMs ?? 0) && steps.length === 0);
   const backgroundSubjects = new Set(background.map(({ subject }) => subject));

@@ -92,7 +92,7 @@ function lastHandlingOfData(run: FailedRun, members: readonly StartedMember[]): 
     .findLast(({ atMs }) => atMs <= firstStartMs);
   if (last === undefined) return undefined;
 
-  // A step that failed since then may have been meant to bring the data.
+  // Don't blame that step if a later one failed, because the failed step may have been meant to provide the data.
   if (ignoredFailures(run).some(({ atMs }) => last.atMs < atMs && atMs < firstStartMs)) return undefined;
 
   return { steps: last.steps, action: `${describeChange(last)}.` };

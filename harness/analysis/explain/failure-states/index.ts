@@ -14,7 +14,7 @@ export const statesOf = memoize((run: FailedRun): readonly State[] => {
 
   const states = [outsideUnit, dataMissing, staleProcess, exits, split, noQuorum].flatMap((find) => find(run));
 
-  // The last two say the least, so they get only the members that no other state has named.
+  // These two states are the least specific, so they apply only to members that no other state covers.
   for (const find of [memberDown, noWrites]) {
     const named = new Set(states.flatMap(({ members }) => members));
     const others = membersOf(run).filter((member) => !named.has(member));
@@ -23,7 +23,10 @@ export const statesOf = memoize((run: FailedRun): readonly State[] => {
   return states;
 });
 
-/** The sentence of a state, without its quote. A mistake that would only say it again takes it as its own, and the verdict prints it once. */
+/**
+ * Returns a failure state's summary without its log quote. A mistake can reuse this as its own summary, so that the
+ * verdict prints the sentence only once.
+ */
 export function summaryOfState(run: FailedRun, stateId: StateId): string | undefined {
   const state = statesOf(run).find(({ id }) => id === stateId);
   return state?.condition ?? state?.summary;

@@ -46,12 +46,17 @@ function differentIds(run: FailedRun, running: readonly MemberFacts[]): Split | 
   };
 }
 
-/** A member that waits for its peers answers nobody, so its data must tell. */
+/**
+ * The member's cluster id. A member that waits for its peers answers no request, so fall back to the id in its data.
+ */
 function clusterIdOf({ start, status }: MemberFacts): string | undefined {
   return status?.clusterId ?? start?.data?.clusterId ?? undefined;
 }
 
-/** dqlite has no cluster id, and forced or copied members of etcd keep theirs. */
+/**
+ * Detects a split cluster by its leaders. Cluster ids are not enough: dqlite has none, and etcd members keep theirs
+ * after --force-new-cluster or a copy of their data.
+ */
 function severalLeaders(run: FailedRun, running: readonly MemberFacts[]): Split | undefined {
   const members = running.filter(
     ({ isServing, status }) => isServing && status?.leaderId && status.leaderId === status.memberId,
@@ -61,7 +66,10 @@ function severalLeaders(run: FailedRun, running: readonly MemberFacts[]): Split 
   return { members, summary: `${listHosts(run.ledger, members)} each lead a separate ${run.program} cluster.` };
 }
 
-/** Both sides log the mismatch. The side that serves is the cluster. */
+/**
+ * Finds members that their peers reject for a cluster id mismatch. Both sides log the mismatch, so the side that serves
+ * counts as the real cluster.
+ */
 function refusedByPeers(run: FailedRun, running: readonly MemberFacts[]): Split | undefined {
   const serving = running.filter(({ isServing }) => isServing);
   const mismatches = entriesOf(run.ledger, "cluster-id-mismatch").filter(({ atMs }) => atMs <= recoveryEndMs(run));
@@ -131,14 +139,14 @@ export function memberDown(run: FailedRun, others: readonly MemberFacts[]): read
   return [...states, ...inOwnWords(run, "member-down", unlisted)];
 }
 
-/** Whether the entry is of a member that has never joined, and of no machine. */
+/** Whether a member list entry has never been started, and belongs to none of the machines. */
 function isNobody(run: FailedRun, entry: ListedMember): boolean {
   const url = resolveUrl(run, entry.peerUrls.join());
   const isOfMachine = entriesOf(run.ledger, "node").some(({ peerUrl }) => peerUrl === url);
   return isUnstarted(run, entry) && !isOfMachine && memberListedAs(run, entry) === undefined;
 }
 
-/** etcd learns a member's name when that member joins. dqlite has no names. */
+/** Whether a listed member has never started. etcd learns a member's name only when it joins. dqlite has no names. */
 function isUnstarted({ program }: FailedRun, { name }: ListedMember): boolean {
   return program === "etcd" && name === "";
 }

@@ -59,7 +59,9 @@ export function staleProcess(run: FailedRun): readonly State[] {
   return [{ id: "stale-process", members, summary, cause }];
 }
 
-/** The change of a member's data, settings or certificates after which it ran on. */
+/**
+ * Finds a change to a member's data, settings or certificates that the member has not loaded, as it was not restarted.
+ */
 function unreadChangeOf(
   run: FailedRun,
   { before, isRunning, isServing, node, start }: MemberFacts,
@@ -71,7 +73,8 @@ function unreadChangeOf(
   const isNewData = data?.after?.type === "data" && data.removedFiles === undefined;
   if (isNewData && dataDirectoryOf(data.path) === folder) return data;
 
-  // The kubelet restarts a pod whose manifest changes. And a member may only lack its peers.
+  // The kubelet restarts a static pod when its manifest changes. And if another member fails, this one may just lack a
+  // quorum.
   if (isServing || manifestOf(before) !== undefined || failingMembers(run).length > 0) return undefined;
 
   // etcd reads its own certificate again for each connection, but not its CA. dqlite has one certificate, beside its data.
@@ -89,7 +92,7 @@ export function exits(run: FailedRun): readonly State[] {
   return inOwnWords(run, "exits", members);
 }
 
-/** The members that run, and take no writes for a reason that is no other state. */
+/** The running members that accept no writes, and that no other failure state covers. */
 export function noWrites(run: FailedRun, others: readonly MemberFacts[]): readonly State[] {
   // A member that refuses Drillbook's credentials may take the writes of others.
   if (run.hasFailed("credentials-accepted") || nodesWithNewCa(run.ledger).length > 0) return [];
@@ -125,7 +128,7 @@ export function noWrites(run: FailedRun, others: readonly MemberFacts[]): readon
   return inOwnWords(run, "no-writes", members);
 }
 
-/** One state for each group of members whose logs say the same. */
+/** Groups the members by their logged error, and returns one failure state for each group. */
 export function inOwnWords(run: FailedRun, id: State["id"], members: readonly MemberFacts[]): readonly State[] {
   return groupByFailureState(run, members).map((alike) => {
     const state = { id, members: alike, summary: describeFailureState(run, alike) };

@@ -1,7 +1,7 @@
 import type { Diagnosis } from "../diagnosis.ts";
 import type { MemberFacts } from "../facts/members.ts";
 
-/** The states of a sick cluster, for any store. One that can lead to another comes before it. */
+/** The failure states of a cluster, for any store. A state that can cause another is listed before it. */
 export const STATE_IDS = [
   "outside-unit",
   "data-missing",
@@ -23,14 +23,14 @@ export interface State {
   readonly members: readonly MemberFacts[];
   /** One sentence. */
   readonly summary: string;
-  /** The words of the store, the kubelet or systemd that the summary has. */
+  /** The log message from the store, the kubelet or systemd that `summary` quotes. */
   readonly quote?: string | undefined;
   /** Who logged the quote, e.g. `etcd`. */
   readonly quoteSource?: string;
   /** The summary without the quote. */
   readonly condition?: string;
-  /** The steps that made this state, if the ledger proves it. They are a cause beside any other. */
+  /** The steps that caused this state, if the ledger proves it. They are reported in addition to any other cause. */
   readonly cause?: Blame | undefined;
-  /** The steps that this state comes from. They are the cause only if nothing else is. */
+  /** The steps that led to this state. They are reported as the cause only if no other cause is found. */
   readonly origin?: Blame | undefined;
 }

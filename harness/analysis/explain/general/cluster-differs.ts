@@ -24,7 +24,7 @@ function memberMissing(run: FailedRun): Diagnosis | undefined {
   );
   if (finding === undefined || removals.length === 0) return undefined;
 
-  // A restore or a forced start drops members while no leader can tell when.
+  // A restore or --force-new-cluster also drops members, but no leader is running then to show when it happened.
   const founders = startedMembers(run).flatMap((member) => {
     const forced = member.starts.find((start) => isOn(start, "force-new-cluster"));
     return forced ? stepsThatSet(run, forced, "force-new-cluster") : stepsOf([member.restore]);
@@ -105,7 +105,8 @@ function dataReplaced(run: FailedRun): Diagnosis | undefined {
   const write = members[0]?.dataWrite;
   if (finding === undefined || write === undefined) return undefined;
 
-  // A restore passes on what its snapshot has, so the step that saved or picked that file is as likely.
+  // Restored data is only as good as its snapshot, so the step that saved or chose the snapshot is as likely to be
+  // wrong as the restore.
   const hasLostWrites = run.lostWrites.length > 0;
   const isCopy = members.some(({ restore }) => restore === undefined);
   const hasOnlyGoneBack = run.hasFailed("revision-monotonic") && !run.hasFailed("acknowledged-writes-kept");

@@ -3,7 +3,7 @@ import { entriesOf, hostName, type StepEntry } from "../../../ledger/index.ts";
 import type { Diagnosis, FailedRun } from "../diagnosis.ts";
 import { describeChange } from "../facts/clues.ts";
 
-/** Blames the step that took away a file which the failed step misses. To be where the run stopped is no guilt. */
+/** Blames the step that removed a file which the failed step needed, instead of the failed step itself. */
 export function fileTakenAway(run: FailedRun): Diagnosis | undefined {
   const step = run.failedStep;
   const removal = step && removalNamedBy(run, step);
@@ -25,6 +25,7 @@ function removalNamedBy(run: FailedRun, step: StepEntry): FileChange | undefined
   const machines = step.node === "workstation" ? [step.node, ...nodes] : [step.node ?? ""];
   const removals = machines.flatMap((node) => paths.map((path) => removalOf(run, { node, path })));
 
-  // In a loop over the machines, a later line has cleaned up on the one before.
+  // Count only removals by earlier lines. In a loop over machines, a later line may have cleaned up on the previous
+  // machine.
   return removals.find((removal) => removal?.steps.every(({ file, line }) => file !== step.file || line < step.line));
 }

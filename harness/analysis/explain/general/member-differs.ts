@@ -17,7 +17,7 @@ import {
 import { statesOf } from "../failure-states/index.ts";
 
 const MAX_NAMED_CLUES = 3;
-/** A shorter term stands in any error by chance. */
+/** Shorter terms would match unrelated error messages by chance. */
 const MIN_TERM_LENGTH = 3;
 
 function linesOf({ steps }: Clue): string {
@@ -29,12 +29,15 @@ function describeClues(clues: readonly Clue[]): string {
   return listOf(actions.slice(0, MAX_NAMED_CLUES));
 }
 
-/** A template gives each member a value of its own. The first member's stands for all. */
+/**
+ * A key for grouping the clues of several members. It omits a setting's value, because a template gives each member a
+ * different one.
+ */
 function subjectOf({ action, setting, steps }: Clue): string {
   return setting === undefined ? action : [setting, ...steps.map(lineOf)].join();
 }
 
-/** A member that exits comes first: those that run may only miss it. */
+/** The failing members. Those that exit come first, because the running ones may fail only for lack of a quorum. */
 function failingMembers(run: FailedRun): readonly MemberFacts[] {
   const rankOf = ({ isRunning, start }: MemberFacts): number => Number(isRunning) + (start === undefined ? 2 : 0);
   return membersOf(run)
@@ -42,7 +45,10 @@ function failingMembers(run: FailedRun): readonly MemberFacts[] {
     .toSorted((first, second) => rankOf(first) - rankOf(second));
 }
 
-/** Blames the changes that a member's error names, or else those that no sound recovery and no healthy member has. */
+/**
+ * Blames the changes that a member's error mentions. If there are none, blames the changes that are unusual in a
+ * correct recovery and that no healthy member has.
+ */
 export function memberDiffers(run: FailedRun, known: readonly Diagnosis[]): readonly Diagnosis[] {
   const diagnoses: Diagnosis[] = [];
 
@@ -65,7 +71,7 @@ export function memberDiffers(run: FailedRun, known: readonly Diagnosis[]): read
   return diagnoses;
 }
 
-/** The suspects of one line. None if another line is as likely. */
+/** Returns the most likely suspects if they all come from one runbook line, and nothing otherwise. */
 function decisiveOf(run: FailedRun, member: MemberFacts, suspects: readonly Clue[]): readonly Clue[] {
   const unusual = suspects.filter(({ isUsual }) => !isUsual);
   const likeliest = unusual.length > 0 ? unusual : suspects;
@@ -74,7 +80,9 @@ function decisiveOf(run: FailedRun, member: MemberFacts, suspects: readonly Clue
   return unusual.length === 0 && isFollowedByIdleStep(run, member, stepsOf(likeliest)) ? [] : likeliest;
 }
 
-/** A later step that changed nothing may have been meant to finish the work, and may be the one at fault. */
+/**
+ * Whether a later step changed nothing. That step may have been meant to finish the work, and so may be the real cause.
+ */
 function isFollowedByIdleStep(run: FailedRun, { start }: MemberFacts, steps: readonly StepEntry[]): boolean {
   if (start === undefined) return false;
 
@@ -91,7 +99,7 @@ function suspectsOf(run: FailedRun, member: MemberFacts, earlier: readonly Diagn
   const isNew = (problem?.lastAtMs ?? 0) >= (run.timeline.runbookStartedAtMs ?? Infinity);
   const named = clues.filter(({ terms }) => isNew && terms.some((term) => mentions(words, term)));
 
-  // Beside another cause, only a member that exits over an unusual difference has one of its own.
+  // If another cause is already known, add one only for a member that exits with an error about an unusual change.
   if (earlier.length > 0) {
     if (member.isRunning) return [];
 
@@ -100,7 +108,7 @@ function suspectsOf(run: FailedRun, member: MemberFacts, earlier: readonly Diagn
   }
   if (named.length > 0) return named;
 
-  // A member that runs may only miss the one that exits.
+  // A running member may fail only because another member has exited.
   if (member.isRunning && membersOf(run).some((other) => hasExited(run, other))) return [];
 
   // The runbook has stopped halfway, and has not tried to start this member.
@@ -113,7 +121,7 @@ function suspectsOf(run: FailedRun, member: MemberFacts, earlier: readonly Diagn
   return unusual.length === 0 && isBrokenByOneLine(run, member, clues) ? clues : unusual;
 }
 
-/** Whether the member has survived the fault, and exits since a single line has changed it. */
+/** Whether the member survived the fault, but now exits, and only one line of the runbook has changed it. */
 function isBrokenByOneLine(run: FailedRun, member: MemberFacts, clues: readonly Clue[]): boolean {
   const runbookStartMs = run.timeline.runbookStartedAtMs ?? 0;
   const lastEvent = processEventsOf(run, member.node).findLast(({ atMs }) => atMs < runbookStartMs);
@@ -125,7 +133,7 @@ function isBrokenByOneLine(run: FailedRun, member: MemberFacts, clues: readonly 
 }
 
 function mentions(words: string, term: string): boolean {
-  // A variable has the program's name before that of the setting.
+  // Also match an environment variable with the program's prefix, such as ETCD_DATA_DIR for DATA_DIR.
   return (
     term.length >= MIN_TERM_LENGTH && new RegExp(`(?<!\\w)(?:[A-Z]+_)?${RegExp.escape(term)}(?![\\w-])`).test(words)
   );

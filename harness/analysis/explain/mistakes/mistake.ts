@@ -9,15 +9,20 @@ export interface Mistake {
   readonly id: string;
   /** Where the fix is documented. */
   readonly source: string;
-  /** Mistakes that leave the same evidence. If one of them is found, this one is not named. */
+  /** Mistakes that leave the same evidence as this one. If one of them is found, this one is not reported. */
   readonly followsFrom?: readonly Mistake[];
-  /** States that leave the same evidence. If a step has made one of them, this mistake is not named. */
+  /** Failure states that leave the same evidence. If a step caused one of them, this mistake is not reported. */
   readonly followsFromStates?: readonly StateId[];
-  /** Set if it neither keeps a member down nor stops the runbook. Such a failure then needs another cause. */
+  /**
+   * Set if the mistake can neither keep a member down nor stop the runbook, so that it cannot explain such a failure.
+   */
   readonly isSideEffect?: true;
   /** Set if it can be found on any store, but its fix needs etcd's tools. Other stores get the cause without a fix. */
   readonly isFixForEtcd?: true;
-  /** Looks for the mistake in one command, for `read`. It is an error if it is wrong on any cluster, and decides no verdict. */
+  /**
+   * Looks for the mistake in one command's text, for `drillbook read`. The note is an error if the command is wrong on
+   * every cluster. It never affects a verdict.
+   */
   note?(command: WrittenCommand): Pick<Diagnostic, "fix" | "message" | "severity"> | undefined;
   /** Looks for the mistake in what a run has recorded. It never reads a step's command or name. */
   find?(run: FailedRun): Diagnosis | undefined;
@@ -39,9 +44,9 @@ export interface WrittenCommand {
   readonly text: string;
   /** Undefined if the runbook is read without a drill. */
   readonly drill: DrillFacts | undefined;
-  /** The outermost first. */
+  /** The headings above the command, the outermost first. */
   readonly headings: readonly string[];
-  /** Where the plan runs it. Undefined if no plan does. */
+  /** The part of the runbook in which the plan runs the command. Undefined if no plan runs it. */
   readonly part: RunbookPart | undefined;
   readonly savesSnapshot: boolean;
   readonly restoresSnapshot: boolean;

@@ -6,7 +6,9 @@ import type { MemberFacts } from "../facts/members.ts";
 /** Each run takes its machines' addresses from 198.18.0.0/15, unless the user specifies others. */
 export const ADDRESS_OF_RUN: RegExp = /\b198\.1[89]\.\d+\.\d+/;
 
-/** Puts the machine's name for an address that only this run had. etcd resolves names before it compares URLs. */
+/**
+ * Replaces an IP address that only this run had with the machine's name. etcd resolves names before it compares URLs.
+ */
 export function pasteableUrl({ ledger }: FailedRun, url: string): string {
   const [address] = ADDRESS_OF_RUN.exec(url) ?? [];
   const machine = entriesOf(ledger, "node").find((entry) => entry.address === address);

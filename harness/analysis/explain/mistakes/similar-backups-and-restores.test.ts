@@ -185,7 +185,7 @@ test.for(["one-into-live", "one-into-live.no-flags"])("only advises replacing th
   expect(causes.map(({ fix }) => fix)).toEqual([expect.stringMatching(/member remove, and add it again/)]);
 });
 
-test("deletes mixed segments only on the node that got the copy", async () => {
+test("suggests deleting mixed segments only on the node that got the copy", async () => {
   const { causes } = judge(await readRecording("function.dqlite.segments-stay"));
 
   expect(causes?.[0]?.fix).toMatch(/only on n3\.$/);

@@ -18,7 +18,7 @@ export interface ChangeEvent extends Omit<Moment, "node"> {
 
 /** In the order of time. */
 export function changeEvents(ledger: Ledger): readonly ChangeEvent[] {
-  // A member that is a service shows as its unit.
+  // A member that runs as a service is already listed through its unit, so skip its process events.
   const units = new Set(entriesOf(ledger, "unit-change").map(({ node, unit }) => `${node} ${unit}`));
   const processes = entriesOf(ledger, "process").filter(
     (entry) => !units.has(`${entry.node} ${entry.process}.service`),

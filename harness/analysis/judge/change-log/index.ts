@@ -85,7 +85,7 @@ function lastingEvents(ledger: Ledger): readonly Change[] {
     if (last === undefined || last.change.effect !== history[0]?.change.effect) return [];
 
     const { effect, subject } = last.change;
-    // The log lacks what a controller brings back.
+    // The change log does not record what a controller recreates, so such a change may have been undone.
     const mayBeUndone = subject === "process" || (subject === "object" && effect === "removed");
     const isByRecovery = !last.isAutomatic && stepsAt(ledger, last).some(({ part }) => part === "recovery");
     return isByRecovery && !mayBeUndone && !isUnitAsBefore(last.change, ledger) ? [last.change] : [];

@@ -216,7 +216,7 @@ function decisiveResultOf(name: string, evidence: Evidence): EntryOf<"user-check
   const results = evidence.all("user-check").filter((result) => result.name === name);
   if (!results.some(({ holds, when }) => when === "before" && holds === true)) return undefined;
 
-  // An overload during one failure must not excuse another.
+  // Prefer a failure without noise, so that an overload during one failure does not excuse another.
   const failures = results.filter(({ holds }) => holds === false);
   const failureWithoutNoise = failures.find(
     ({ atMs, sentAtMs }) => describeNoise(evidence, { fromMs: sentAtMs, untilMs: atMs }) === undefined,

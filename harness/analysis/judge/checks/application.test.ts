@@ -340,7 +340,7 @@ test("opens the verdict with the lost rows, and misses the RPO", () => {
   expect(verdict).toMatch(/Data loss +31 of \d+ writes to orders, and 1,?000 of its 1,?000 older rows/);
 });
 
-test("lets the application's data decide about a new volume, and says that only this was read", () => {
+test("passes a new volume if the application has its data, and says what was checked", () => {
   const verdict = verdictOf(withNewVolume(ledgerWithClaim(sound)));
 
   expect(verdict).toMatch(/^PASSED/);
@@ -359,7 +359,7 @@ test("counts an application that takes no writes as a consequence of its expecte
   });
 });
 
-test("never calls a dump unusable while the store runs on", () => {
+test("does not report a dump as an unusable backup while the store keeps running", () => {
   const backups = { kind: "backups", atMs: AT.injecting - 100, files: [], isComplete: true } as const;
   const changeLog = { kind: "change-log", atMs: AT.workload, event: "started", nodes: ["n1"] } as const;
   const { entries, header } = without(patchEntries(neverRestored, "step", { id: "look" }, { exitCode: 1 }), "process");
@@ -415,7 +415,7 @@ test("names a pod that is not ready in the verdict of a pass", () => {
   expect(verdictOf(ledger)).toMatch(/^PASSED [^]*orders\/api-0 \(CreateContainerConfigError\)/);
 });
 
-test("opens with the missing rows if a short wait has left other checks without evidence too", () => {
+test("starts the headline with the missing rows even if other checks lack evidence", () => {
   const ledger = without(ledgerWithApplication({ restoredAtMs: Infinity, rtoMs: 60_000 }), "workload-stopped");
 
   expect(verdictOf(ledger)).toMatch(/^INCONCLUSIVE .*: the application orders is running, but all 16 writes/);

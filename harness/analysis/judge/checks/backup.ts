@@ -80,8 +80,8 @@ function describeRemovedBackups(evidence: Evidence): readonly string[] {
 }
 
 /**
- * On kubeadm or with an application, a backup may be a dump or Velero's. It is taken for that unless the store has
- * needed a snapshot.
+ * Whether the backup may be the application's, such as a database dump or a Velero backup, rather than the store's. On
+ * kubeadm or with an application, assume so unless the store needed a snapshot.
  */
 function isForApplication({ audit, inRecovery, ledger, spec, timeline }: Evidence): boolean {
   const hasOtherData = spec.application !== undefined || spec.checks.some(({ id }) => id === "new-pods-run");

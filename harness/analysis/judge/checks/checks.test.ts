@@ -29,7 +29,7 @@ test("describes what each check proves and why, in full sentences", () => {
 test.each(ofTheDrill)("%s does not decide without data", (id) => {
   const empty: Ledger = { ...healthy, entries: [] };
   expect(findingOf(empty, id).outcome).toBe("inconclusive");
-  // Of the runbook's commands all is known before anything is started.
+  // commands-known needs no running cluster, so it passes even if the ledger ends early.
   const early = id === "commands-known" ? "passed" : "inconclusive";
   expect(findingOf(cutAt(healthy, AT.workload), id).outcome).toBe(early);
 });

@@ -43,7 +43,7 @@ const harmful = (...findings: readonly CheckId[]): ExpectedSideEffects => ({
   stopsAt: null,
 });
 
-/** After the runbook nothing is steady any more. */
+/** Changes a ledger so that the cluster never becomes steady after the runbook. */
 const neverSteady = (ledger: Ledger): Ledger =>
   mapEntries(ledger, "service-probe", (probe) =>
     probe.node === "n2" && probe.sentAtMs > AT.lastAction && probe.sentAtMs < AT.readBack
@@ -410,7 +410,7 @@ const planted: readonly PlantedBugCase[] = [
   ],
 ];
 
-/** Every member lacks a key. */
+/** Removes one key from every member's read-back. */
 function withLostKey(ledger: Ledger): Ledger {
   const shorter = mapEntries(ledger, "read-back", (part, index) =>
     index % 2 === 0 ? { ...part, items: part.items.slice(1) } : part,
@@ -441,7 +441,7 @@ function allAnswered(ledger: Ledger): Ledger {
   );
 }
 
-/** The recovery, as if starting everything had brought it. */
+/** Turns a recovered run into a `restart-only` control run in which the restart recovered the cluster. */
 function asRestartOnly(ledger: Ledger): Ledger {
   const started = mapEntries(ledger, "process", (entry) =>
     entry.actor === "runbook" ? { ...entry, actor: "control" } : entry,
@@ -452,7 +452,10 @@ function asRestartOnly(ledger: Ledger): Ledger {
   });
 }
 
-/** The fault stops no process, and the members hold other data: everything runs all the time, and is never steady. */
+/**
+ * A run whose fault stops no process but changes the members' data, so the cluster keeps running and never becomes
+ * steady.
+ */
 function nothingStopped(): Ledger {
   const running = without(
     restartOnlyLedger(),

@@ -33,7 +33,7 @@ const withResetProbes = (ledger: Ledger, node: string, fromMs: number, untilMs: 
       : probe,
   );
 
-/** Nobody probes from one instant to another: a stall of the harness. */
+/** Simulates a stall of the harness by removing all probes that were sent in this period. */
 const stalled = (ledger: Ledger, fromMs: number, untilMs: number): Ledger => {
   const during = (entry: { readonly sentAtMs: number }): boolean =>
     entry.sentAtMs >= fromMs && entry.sentAtMs < untilMs;
@@ -341,7 +341,7 @@ describe("a write that loses its reply", () => {
     ["recovery-only, with the declared loss", harmful],
   ];
 
-  /** Some that do not pass: what passes in them must not fail either. */
+  /** Runs that do not pass. The checks that pass in them must not start to fail either. */
   const failing = (
     [
       "acknowledged-writes-kept",

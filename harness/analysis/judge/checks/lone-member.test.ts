@@ -44,7 +44,7 @@ test("advises no restore if the member was on loopback before the fault", async 
   expect({ notes, outcome }).toEqual({ notes: [], outcome: "passed" });
 });
 
-test("objects to the site's address once the node has moved", async () => {
+test("fails a peer URL with the site's address after the node has moved", async () => {
   const ledger = await restoredAt(SITE_URL);
   const { address, atMs, clientUrl, node, peerUrl } = entriesOf(ledger, "node")[0] as EntryOf<"node">;
   const moved = withEntries(ledger, [{ kind: "node-moved", address, atMs, clientUrl, node, peerUrl }]);

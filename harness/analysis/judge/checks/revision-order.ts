@@ -15,14 +15,15 @@ export function judgeRevisionOrder(evidence: Evidence, { mayGoBack }: SpecOf<"re
 
   const { isUndone, recoveryPointRevision } = evidence.audit;
   const allAcks = acknowledgedRevisions(evidence);
-  // A store that the fault has emptied counts from 1, and may pass the backup's revision. That is not the runbook's doing.
+  // A store that the fault emptied restarts at revision 1, and may overtake the backup's revision. The runbook is not
+  // to blame for that.
   const wasEmptied = allAcks.some(
     (ack) =>
       sentAt(ack) > (timeline.injectedAtMs ?? Infinity) &&
       isUndone(ack.by.atMs) &&
       ack.revision <= revisionOf(recoveryPointRevision ?? "0"),
   );
-  // Nor is the failed attempt that the user has repeated.
+  // Also ignore the revisions from a failed attempt if the user ran the runbook again.
   const isDisregarded = wasEmptied || isRepeatedAfterChecks(evidence.ledger);
   const acks = allAcks.filter(
     ({ by, revision }) => !isUndone(by.atMs) || (!isDisregarded && revision > revisionOf(recoveryPointRevision ?? "0")),

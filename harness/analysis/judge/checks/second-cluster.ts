@@ -75,7 +75,7 @@ export const SECOND_CLUSTER_CHECKS = {
       if (overallOutcome === "failed") return proven(`${spec.cluster} was affected: ${summary}`, details);
       if (overallOutcome === "broken") return broken(`${spec.cluster}: ${summary}`, details);
 
-      // The first result says whether the host has excused it.
+      // Copy the first result's fields, which say whether an overloaded host has excused it.
       return { ...worstResults[0], ...inconclusive(`${spec.cluster}: ${summary}`, details) };
     },
   },

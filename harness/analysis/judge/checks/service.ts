@@ -281,7 +281,7 @@ function describeOutage(nodesWithoutWrites: readonly string[], { ledger, nodes }
   return areAllDown ? "no member accepts writes" : `${hosts} accept no writes`;
 }
 
-/** Whether the wait ended with members of different clusters, or a wrong number of them. More time mends neither. */
+/** Whether the wait ended with members of different clusters, or the wrong number of members. Waiting fixes neither. */
 function hasWrongMembers(evidence: Evidence): boolean {
   const { voters } = evidence.spec.steadyState;
   const statuses = evidence.inRecovery("cluster-probe").at(-1)?.statuses ?? [];

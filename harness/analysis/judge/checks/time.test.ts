@@ -51,7 +51,7 @@ describe("without scheduler statistics", () => {
     expect(runRecord(result)).toMatchObject({ isTimeDisturbed: true, recoveryTimeMs: null });
   });
 
-  test("lets `rto` count a met objective, but prove no miss", () => {
+  test("counts as met or slow in `rto`, depending on the objective", () => {
     expect(classifyRun(judge(unmeasured), 9000)).toBe("met");
     expect(classifyRun(judge(unmeasured), 1000)).toBe("slow");
   });

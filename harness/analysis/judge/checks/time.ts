@@ -14,7 +14,10 @@ import {
 } from "../noise.ts";
 import { omittedWaitsOf, totalOmittedMs } from "../omitted-waits.ts";
 
-/** A stall or a slow host makes a recovery look longer, never shorter. So it can excuse a miss, but spoils no pass. */
+/**
+ * A stall or a slow host makes a recovery look longer, never shorter. So it can excuse a missed RTO, but it cannot
+ * invalidate a pass.
+ */
 export const TIME_CHECKS = {
   "timing-reliable": {
     proves: `The measured recovery time is a reliable upper bound. The runbook started after a real alert, and no probe exceeded its timeout. Probing never paused for more than ${MAX_HOLD_GAP_MS} ms during the hold period.`,
@@ -62,12 +65,12 @@ export const TIME_CHECKS = {
 
 function judgeMiss(evidence: Evidence, missMs: number, summary: string): CheckResult {
   const period = spanOfRecovery(evidence);
-  // What excuses that the cluster stayed down also excuses how long.
+  // If an overload excuses that the cluster stayed down, it also excuses the missed RTO.
   if (evidence.recovery.recoveryTimeMs.censored) return failed(summary, [], excusableSpan(evidence, period));
 
   const delayMs = possibleDelayMs(evidence);
   if (missMs > delayMs) return failed(summary);
-  // With a period, the outcome rule excuses the miss, and says what is missing.
+  // Pass the period, so that outcome.ts excuses the miss and reports that scheduler statistics are missing.
   if (lacksSchedulerStatistics(evidence)) return failed(summary, [], period);
 
   const excuse = `Drillbook's own delays and the members' wait for a CPU can explain up to ${formatMs(delayMs, "up")}.`;

@@ -11,7 +11,7 @@ export interface WatchSession {
 }
 
 export interface WatchRecord {
-  /** What sentences call it, such as `watcher-etcd-1`. */
+  /** The watcher's name in messages, such as `watcher-etcd-1`. */
   readonly watcher: string;
   readonly node: string;
   readonly sessions: readonly WatchSession[];

@@ -49,7 +49,7 @@ const batchesOf = (watcher: string): readonly EntryOf<"watch-events">[] =>
 const batchesOfN2 = batchesOf("watcher-n2");
 const reopenedN2 = entriesOf(healthy, "watch-open").findLast((entry) => entry.node === "n2") as EntryOf<"watch-open">;
 const firstAfter = batchesOfN2.findIndex((entry) => entry.attempt === reopenedN2.attempt);
-/** Keeps only what `which` picks of the entries after n2's watch was opened again. */
+/** Of the event batches after n2's watch was reopened, keeps only those whose index `matches` accepts. */
 const afterReopening = (matches: (index: number) => boolean): Ledger =>
   withEvents("watcher-n2", (entry, index) => (index < firstAfter || matches(index - firstAfter) ? entry.events : []));
 
@@ -164,7 +164,8 @@ describe("fails when", () => {
   });
 
   test("a watch waits for a future revision after a rollback, unless the drill allows it", () => {
-    // As after a restore to an older snapshot: all that is written after the runbook has revisions that n2's watcher has passed.
+    // Simulates a restore to an older snapshot: all writes after the runbook get revisions that n2's watcher has
+    // already passed.
     const low = 1000n;
     const rewound = mapEntries(healthy, "operation", (operation) =>
       operation.revision !== null && operation.sentAtMs >= AT.runbookStarted
@@ -197,7 +198,7 @@ describe("fails when", () => {
 
 describe("tolerates missing events when", () => {
   test("the watch is cancelled by a compaction and starts anew", () => {
-    // What it missed between the two is what it was told that it missed.
+    // The watcher misses the events between the two watches, but the cancellation has told it so.
     const missed = afterReopening((index) => index > 0);
     const open = { ...reopenedN2, attempt: reopenedN2.attempt + 1, atMs: reopenedN2.atMs + 300, fromRevision: null };
     const skipped = batchesOfN2[firstAfter + 1]?.atMs ?? 0;
@@ -236,8 +237,8 @@ describe("tolerates missing events when", () => {
   });
 
   test("they precede a declared reset of the revisions", () => {
-    // The last changes before the fault never came, and the watch goes on from after the last that did; the store then
-    // counts anew, from a revision that lies below.
+    // The last events before the fault never arrive, and the watch resumes after the last one that did. The store then
+    // restarts from a lower revision.
     const before = batchesOfN2.slice(0, firstAfter).flatMap((entry) => entry.events);
     const cut = new Set(before.slice(-3));
     const asked = String(BigInt(before.at(-4)?.revision ?? 0) + 1n);
@@ -302,7 +303,7 @@ describe("tolerates missing events when", () => {
   });
 
   test("their writes came after the recovery point", () => {
-    // n3's watch broke before the last writes were told to it, and the recovery point lies before those.
+    // n3's watch broke before it delivered the last writes, and the recovery point is before those writes.
     const last = batchesOf("watcher-n3")
       .findLast((entry) => entry.atMs < AT.injecting)
       ?.events.at(-1);
@@ -445,7 +446,7 @@ function withoutWatcher(watcher: string, ledger = healthy): Ledger {
 }
 
 test("expects no events from a watch that opened just before the end", () => {
-  // As when a run is ended while a member that has just joined is still sending what was made meanwhile.
+  // Simulates a run that ends while a newly joined member is still delivering the events that its watcher missed.
   const late = mapEntries(
     afterReopening(() => false),
     "watch-open",
@@ -458,7 +459,7 @@ test("expects no events from a watch that opened just before the end", () => {
   expect(judgeWatches(late).outcome).not.toBe("failed");
 });
 
-/** The healthy ledger with a watch of n1 that leaves out one change, its own count kept in step. */
+/** The healthy ledger, except that n1's watch misses one event. The watcher's own count is adjusted to match. */
 const missingOneEvent = mapEntries(
   mapEntries(healthy, "watch-events", (batch, index) =>
     index === 20 ? { ...batch, events: batch.events.slice(1) } : batch,

@@ -24,7 +24,7 @@ import { judge } from "../index.ts";
 
 const healthy = healthyLedger();
 
-/** Acknowledged puts whose key was not written again: what is held of them is exactly their value. */
+/** Acknowledged puts whose key was not written again, so the read-back must show exactly their value. */
 const finalPuts = entriesOf(healthy, "operation").filter(
   (operation, _index, all) =>
     operation.op === "put" &&
@@ -81,7 +81,7 @@ const putBeforeDelete = entriesOf(healthy, "operation").findLast(
     operation.id < deleted.id,
 ) as OperationEntry;
 
-/** A put that is there to the end, and another one of its transaction that is too. */
+/** A put that is never overwritten, from a transaction that has another such put. */
 const halved = finalPuts.find(
   (put, _index, all) =>
     put.transaction !== null && all.some((other) => other !== put && other.transaction === put.transaction),
@@ -299,7 +299,7 @@ const planted: readonly PlantedBugCase[] = [
 registerPlantedBugTests(planted);
 
 test("fails only members-agree when just one member applied an unanswered write", () => {
-  // A write that nobody was told of: to lack it is no loss, and to have it is no phantom. Only that they differ is wrong.
+  // An unanswered write may be present or absent. The only error is that the members disagree about it.
   const writes = entriesOf(healthy, "operation").filter((operation) => operation.op !== "get");
   const unanswered = writes.find(
     (write) =>

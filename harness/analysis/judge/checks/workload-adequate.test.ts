@@ -15,7 +15,7 @@ import { judge } from "../judge.ts";
 
 const healthy = healthyLedger();
 
-/** Acknowledged puts whose key was not written again: what is held of them is exactly their value. */
+/** Acknowledged puts whose key was not written again, so the read-back must show exactly their value. */
 const finalPuts = entriesOf(healthy, "operation").filter(
   (operation, _index, all) =>
     operation.op === "put" &&
@@ -152,7 +152,7 @@ function refusingWrites(fromMs: number, untilMs: number): Ledger {
   );
 }
 
-test("accepts enough writes, whatever their share", () => {
+test("passes with enough acknowledged writes, even if many others were refused", () => {
   expect(findingOf(refusingWrites(7000, 9000), "workload-adequate").outcome).toBe("passed");
 });
 

@@ -25,7 +25,7 @@ export type ClientContext = Pick<ObserverContext, "ledger" | "run" | "spec">;
 
 export class ApplicationClient implements Disposable {
   acknowledgedCount = 0;
-  /** The latest that has ended. */
+  /** The most recent write that has finished. */
   lastWrite: Write | undefined;
   lastRead: Read | undefined;
 
@@ -71,7 +71,7 @@ export class ApplicationClient implements Disposable {
     return this.#read({ kind: "read" }, pass);
   }
 
-  /** Later reads count the ids that occur more often than in this one. */
+  /** Reads the baseline for detecting duplicates: later reads count the ids that occur more often than in this read. */
   async readBaseline(): Promise<Read> {
     const { acknowledged } = applicationHistoryOf(this.#entries, this.#ctx.spec);
     return this.#read({ kind: "read", baselineWrites: acknowledged.map(({ number }) => number) });
@@ -95,7 +95,8 @@ export class ApplicationClient implements Disposable {
     const open = new Set<Promise<unknown>>();
 
     const send = async (): Promise<void> => {
-      // No writes pile up while the process starts again. If it cannot, the error ends the loop.
+      // Wait for the client's process, so that writes don't pile up while it restarts. If it cannot start, the error
+      // ends the loop.
       await this.#process.start();
 
       const write: Promise<unknown> = Promise.allSettled([this.write()]).then(() => open.delete(write));
@@ -108,7 +109,7 @@ export class ApplicationClient implements Disposable {
     return repeatInBackground(this.#ctx.run, READ_PAUSE_MS, async () => this.read());
   }
 
-  /** What a read lacks, by the judge's own rule. Undefined if it has failed. */
+  /** The data that a read lacks, computed as the judge does. Undefined if the read failed. */
   lossIn(read: Read): ApplicationLoss | undefined {
     return lossIn(read, applicationHistoryOf(this.#entries, this.#ctx.spec));
   }

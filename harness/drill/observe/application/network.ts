@@ -9,7 +9,7 @@ const USE_CLUSTER_DNS = new URL("use-cluster-dns.sh", import.meta.url);
 const HOSTS_PERIOD_MS = 1000;
 
 interface ClusterNetwork extends AsyncDisposable {
-  /** The command prefix that runs a program of the host there. */
+  /** The command prefix that runs a host program in the cluster's network. */
   readonly prefix: readonly string[];
 }
 

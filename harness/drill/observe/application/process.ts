@@ -23,7 +23,10 @@ const MOVE_STDOUT = ["sh", "-c", 'exec "$@" 3>&1 1>&2', "sh"];
 const LOAD_TIMEOUT_MS = 60_000;
 const MAX_ERROR_CHARS = 300;
 const MAX_OUTPUT_BYTES = 4000;
-/** A pool may hold nothing but dead connections, which only the client is to blame for. */
+/**
+ * After this long without a successful call, the client counts as stuck. Its connection pool may hold only dead
+ * connections, which is not the application's fault.
+ */
 const STUCK_AFTER_MS = 10_000;
 
 interface ProcessOptions {

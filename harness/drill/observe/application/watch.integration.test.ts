@@ -91,7 +91,7 @@ describe("the process", () => {
     expect(error).not.toContain("a-password-of-orders");
   });
 
-  test("gives up a write that never returns", async ({ folder }) => {
+  test("times out a write that never returns", async ({ folder }) => {
     await using process = setUp(folder, "await new Promise(() => {});").process;
     await process.call(READ, TIMEOUT_MS);
 

@@ -13,7 +13,7 @@ import { ApplicationPods } from "./pods.ts";
 import { ApplicationProcess } from "./process.ts";
 import { watchWorkload, type WatchedWorkload } from "./workload.ts";
 
-/** So that no backup is empty. */
+/** How many writes to make before the backup, so that the backup is never empty. */
 const WRITES_BEFORE_BACKUP = 20;
 /** How long a single `readAll` that the drill needs is tried again. */
 const READ_WITHIN_MS = 10_000;
@@ -86,7 +86,7 @@ export async function watchProcess(
   await awaitFirstWrites(ctx, client, pods);
 
   let rtoEndMs = 0;
-  // A restore may go on after the runbook has ended, so missing data gets until the RTO.
+  // A restore may continue after the runbook has ended, so wait for missing data until the RTO.
   const waitMs = (): number => Math.max(timeoutMs, rtoEndMs - run.clock.nowMs());
 
   // A new pod may load its data for as long as the application took to come back after the reboot.
@@ -95,7 +95,7 @@ export async function watchProcess(
     const startMs = run.clock.nowMs();
     const { hasData, ...state } = await awaitAsBefore(ctx, client, "after-restart");
 
-    // A wait that has run out says nothing about the time to load.
+    // Count the wait only if the data came back. A wait that timed out says nothing about the loading time.
     if (hasData) loadWithinMs += run.clock.nowMs() - startMs;
     return state;
   };
@@ -131,7 +131,7 @@ export async function watchProcess(
     afterReadBack: async () => {
       await readUntilAnswered(ctx, READ_WITHIN_MS, async () => client.read("after-convergence"));
     },
-    // A reboot keeps each pod, and with it the data in an emptyDir.
+    // Pods survive a reboot, and so does the data in an emptyDir. Only replacing the pods shows whether data persists.
     afterRestart: async () => {
       if (pods === undefined || "waitMs" in spec.control) return;
 
@@ -155,7 +155,7 @@ async function describePolicies(pods: KubernetesParts["pods"]): Promise<string |
   if (policies.length === 0) return undefined;
 
   const subject = `The ${policies.length === 1 ? "NetworkPolicy" : "NetworkPolicies"} ${listOf(policies)}`;
-  // Policies only add to what is allowed, so this works whatever the others say.
+  // NetworkPolicies are additive, so the suggested policy works regardless of the existing ones.
   const remedy =
     "To rule that out, add a policy to the drill's manifests that allows all ingress to the pods that you call";
   return `${subject} may block these functions, because they connect from outside the cluster. ${remedy}`;
@@ -188,7 +188,10 @@ async function awaitFirstWrites(
   throw notWorkingError(problem, hasCallFailed ? await describePolicies(pods) : undefined);
 }
 
-/** Otherwise the runbook would be blamed for what `write` never stores, or `readAll` never shows. */
+/**
+ * Checks that `readAll` returns every acknowledged write before the fault. Otherwise the runbook would be blamed for a
+ * bug in `write` or `readAll`.
+ */
 async function assertAllWritesShow(ctx: Context, client: ApplicationClient): Promise<void> {
   const read = await readUntilAnswered(ctx, ctx.timeoutMs, async () => client.readBaseline());
   const loss = client.lossIn(read);

@@ -3,7 +3,9 @@ import { DrillError, type RunContext } from "../../../core/index.ts";
 import { repeatInBackground } from "../context.ts";
 import { pathOf, send, type ApiCall } from "../kubernetes/application.ts";
 
-/** Shorter than the time that a pod needs to stop, so that the writes end before a runbook's wait for that does. */
+/**
+ * The polling interval. It is shorter than a pod's shutdown, so the writes pause before a runbook sees the pod gone.
+ */
 const PERIOD_MS = 100;
 
 /** A Deployment or a StatefulSet. The API may omit a count of 0. */

@@ -52,12 +52,12 @@ test("applies a client prefix only to the start of a key's bytes", () => {
   expect(lossesOf(role, [changed(role)])).toEqual(["changed"]);
 });
 
-test("expects a lease until two seconds before its end", () => {
+test("requires a lease until two seconds before it expires", () => {
   expect(lossesOf(LEASE, [], 58_999)).toEqual(["gone"]);
   expect(lossesOf(LEASE, [], 59_000)).toEqual([]);
 });
 
-test("lets a lease end only if all its keys are another client's", () => {
+test("ignores a lease only if all its keys belong to another client", () => {
   const leasedClientKey = { ...CLIENT_KEY, name: "/service/members/a", lease: LEASE.name };
   const leasedKey = { ...KEY, lease: LEASE.name };
   const lastingOf = (...items: Item[]) => withoutClientLeases(listingOf(...items), CLIENT_PREFIXES).items;
@@ -66,7 +66,7 @@ test("lets a lease end only if all its keys are another client's", () => {
   expect(lastingOf(LEASE, leasedClientKey, leasedKey)).toEqual([LEASE, leasedKey]);
 });
 
-test("expects a lease without keys if the drill has no other clients", () => {
+test("requires a lease without keys if the drill has no other clients", () => {
   expect(withoutClientLeases(listingOf(LEASE), []).items).toEqual([LEASE]);
 });
 

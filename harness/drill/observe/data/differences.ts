@@ -25,7 +25,9 @@ export interface Listing {
 }
 
 const MAX_NAMES = 3;
-/** A client's routine writes should not push out the one key that a step has overwritten. */
+/**
+ * Limits the names of other clients' keys, so that their routine writes don't hide a key that a step has overwritten.
+ */
 const MAX_CLIENT_NAMES = 10;
 /** etcd reports a lease's time in whole seconds. */
 const LEASE_MARGIN_MS = 2000;

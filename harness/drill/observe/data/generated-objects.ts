@@ -13,7 +13,7 @@ interface Page {
   readonly metadata: { readonly continue?: string };
 }
 
-/** About 2 MB. */
+/** The number of objects per page, which makes a page about 2 MB. */
 const PAGE_OBJECTS = 200;
 /** An API server may refuse a listing while it fills its cache. */
 const PAGE_WITHIN_MS = 30_000;
@@ -32,7 +32,7 @@ export async function watchGeneratedObjects(ctx: ObserverContext): Promise<Obser
       itemCount,
     );
 
-  // The objects were written through Raft, so one member speaks for all.
+  // The objects were replicated through Raft, so checking one member is enough.
   const first = drill.platform.members[0] ?? "";
   const initialDifferences = await differencesOn(first).catch((error: unknown) => {
     run.signal.throwIfAborted();

@@ -1,6 +1,6 @@
 import type { ObserverContext } from "../context.ts";
 
-/** With little data, reading takes less than this, which is not worth a line in the verdict. */
+/** Shorter inspections are not recorded, because they are not worth a line in the verdict. */
 const MIN_INSPECTION_MS = 1000;
 
 /** Records that only Drillbook's own work has delayed the fault in this span. By default, the span ends now. */

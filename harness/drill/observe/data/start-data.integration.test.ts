@@ -48,7 +48,7 @@ test.each<[string, Item, (node: string) => readonly Item[], RegExp]>([
   expect(await finding(before, after)).toMatch(says),
 );
 
-test("lets a lease end only if all its keys are another client's", async () => {
+test("allows a lease to expire only if all its keys belong to another client", async () => {
   const clientItems = [LEASE, { ...CLIENT_KEY, lease: LEASE.name }];
 
   expect(await finding(clientItems, () => [])).toMatch(/^passed/);

@@ -66,7 +66,10 @@ export async function watchStartData(ctx: ObserverContext): Promise<Observer> {
     if (entry.kind === "backups") backups = entry.files;
   });
 
-  /** Takes in what the steps before the fault have set up or removed. By now, their backups have been read. */
+  /**
+   * Updates the expected data with what the steps before the fault have added or removed. Their backups have been read
+   * by now.
+   */
   const beforeFault = (): void => {
     if (prepared === undefined) return;
 

@@ -25,12 +25,12 @@ export interface StoreFile extends FileStats {
   readonly path: string;
 }
 
-/** No more of a file is read, so that a snapshot does not hold up the clients. */
+/** At most this much of a file is hashed, so that reading a large snapshot does not delay the clients. */
 const MAX_DIGEST_BYTES = 128 * 1024;
 const LOG_START_BYTES = 4096;
 const DIGEST_CHARACTERS = 16;
 
-/** Equal for the same file under any name. An inode's number alone is soon used again. */
+/** Identifies a file across renames. Includes the creation time, because inode numbers are soon reused. */
 export function identityOf({ createdAtUnixNs, inode }: FileStats): string {
   return `${inode} ${createdAtUnixNs}`;
 }
@@ -130,7 +130,10 @@ export class FileDescriber {
     return { sampleDigest: hmac.digest("hex").slice(0, DIGEST_CHARACTERS) };
   }
 
-  /** Even a copy of a running member's files has their names and sizes, and the start of the log, which sorts first. */
+  /**
+   * Hashes the files' names and sizes, and the start of the log, which sorts first. These match even in a copy that was
+   * taken from a running member.
+   */
   #digestOfData(files: readonly StoreFile[]): string {
     const sorted = files
       .map((file) => ({ ...file, name: posix.basename(file.path) }))

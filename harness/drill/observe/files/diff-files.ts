@@ -6,13 +6,13 @@ import { identityOf, unixMsOf, type SeenFile } from "./describe-file.ts";
 import type { Scan } from "./file-tree.ts";
 
 export interface FileDifference extends Omit<EntryOf<"file-change">, "atMs" | "kind" | "node"> {
-  /** By the file system's coarse clock. */
+  /** When the change happened, according to the file system's coarse clock. */
   readonly atUnixMs: number;
 }
 
 type Files = ReadonlyMap<string, SeenFile>;
 
-/** Of a folder that changes as a whole, this many paths are listed. */
+/** The maximum number of paths to list for a directory that changes as a whole. */
 const MAX_LISTED_PATHS = 50;
 
 /** Moves come first, since something new may have taken the old place. Folders come before what is in them. */
@@ -54,7 +54,9 @@ function findMoves(earlier: Scan["earlier"], files: Files): readonly FileDiffere
   });
 }
 
-/** The paths that something has left, by its identity. A move to another file system keeps only the version. */
+/**
+ * Maps a file's identity to the path that it has left. After a move to another file system, only its version matches.
+ */
 function vacatedPaths(earlier: Scan["earlier"], files: Files): ReadonlyMap<string, string> {
   const paths = new Map<string, string>();
 
@@ -75,7 +77,7 @@ function diffPath(path: string, before: SeenFile | undefined, files: Files): Fil
     return before && { path, change: "removed", before: before.state, atUnixMs: timeOfRemoval(path, files) };
   }
 
-  // The member may have written to a new folder since.
+  // For a new directory use its creation time, because the member may have written to it since.
   const isNewFolder = after.stats.isFolder && !isSameFile(before, after);
   const atUnixMs = isNewFolder ? unixMsOf(after.stats.createdAtUnixNs) : after.changedAtUnixMs;
   if (before === undefined) return { path, change: "created", after: after.state, atUnixMs };
@@ -119,14 +121,14 @@ function timeOfRemoval(path: string, files: Files): number {
   return files.get(folder)?.changedAtUnixMs ?? 0;
 }
 
-/** A move touches only the outermost folder. */
+/** When a moved path arrived. A move updates only the outermost moved directory's timestamp, so use that. */
 function timeOfArrival(path: string, earlier: Scan["earlier"], files: Files): number {
   const isNew = (parent: string): boolean => earlier.has(parent) && !isSameFile(earlier.get(parent), files.get(parent));
   const outermost = parentsOf(path).findLast(isNew) ?? path;
   return unixMsOf(files.get(outermost)?.stats.changedAtUnixNs ?? 0n);
 }
 
-/** The nearest first. */
+/** The parent directories of a path, the nearest first. */
 function parentsOf(path: string): readonly string[] {
   const parent = posix.dirname(path);
   return parent === path ? [] : [parent, ...parentsOf(parent)];

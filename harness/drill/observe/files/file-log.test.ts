@@ -137,7 +137,7 @@ test("keeps the time of a change that it finds only when the machine is on again
   expect(observed.log.changes[0]?.atMs).toBeLessThan(nextStepStartMs);
 });
 
-test("names the untouched file of which a new one is a copy", async () => {
+test("records which unchanged file a copy was made from", async () => {
   using observed = await observe("echo first >a; echo second >b");
   await observed.step("cat a >b");
   expect(observed.log.changes).toMatchObject([{ path: "/b", sameAs: [{ node: "n1", path: "/a" }] }]);
@@ -175,7 +175,7 @@ test("counts etcd's files as one folder, and ignores what the running member wri
   expect(await observed.step("rm -r member; cp -r copy member")).toEqual(["removed /member", "created /member"]);
 });
 
-test("records a mode inside the store's files that locks their owner out", async () => {
+test("records a chmod that locks the owner out of one of the store's files", async () => {
   using observed = await observe("mkdir -p member/{snap,wal}; echo a >member/snap/db");
   expect(await observed.step("chmod 400 member/snap/db")).toEqual(["access /member"]);
 });
@@ -207,11 +207,11 @@ test("records a gap if the host has no watch left", async () => {
   expect(observed.entries).toContainEqual(expect.objectContaining({ kind: "change-gap", reason: "no-watch" }));
 });
 
-test("finds a change whose event a full queue has lost", async () => {
+test("finds a change even if inotify's queue overflowed", async () => {
   using observed = await observe("mkdir busy quiet; touch busy/{0,1} quiet/a");
   const queueLength = Number(readFileSync("/proc/sys/fs/inotify/max_queued_events", "utf8"));
 
-  // The kernel joins equal events that follow each other.
+  // Alternate between two files, because inotify merges identical consecutive events.
   for (let count = 0; count <= queueLength; count++) utimesSync(`${observed.root}/busy/${count % 2}`, 1, 1);
   utimesSync(`${observed.root}/quiet/a`, 1, 1);
 

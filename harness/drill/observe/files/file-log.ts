@@ -17,11 +17,11 @@ interface FileLogOptions extends Pick<Store, "dataFilesIn" | "dataPartOf"> {
   readonly recorder: Recorder;
 }
 
-/** How long a scan may keep the clients waiting. */
+/** How long a scan may block the event loop, which it shares with the clients. */
 const SLICE_MS = 4;
-/** About as long as a scan takes, so another one would be no more exact. */
+/** A scan this recent is reused. A scan takes about this long, so a new one would be no more accurate. */
 const FRESH_FOR_MS = 5;
-/** For each machine and scan. */
+/** The maximum number of changes to record per machine and scan. */
 const MAX_CHANGES = 300;
 const MAX_SAME_FILES = 4;
 
@@ -31,10 +31,10 @@ export class FileLog implements ChangeObserver, Disposable {
   readonly #options: FileLogOptions;
   readonly #machines: readonly MachineFiles[];
   readonly #queueLength = inotifyQueueLength();
-  /** For each machine that was off at the last scan. */
+  /** For each machine that was powered off at the last scan: since when its files have not been observed. */
   readonly #unseenSinceMs = new Map<string, number>();
   #isObserving = false;
-  /** The earliest boundary that no scan has dealt with. */
+  /** When the oldest pending `settle()` was called. Undefined if no scan is due. */
   #boundaryMs: number | undefined;
   #settling: Promise<number> | undefined;
   #settledAtMs = 0;
@@ -44,7 +44,7 @@ export class FileLog implements ChangeObserver, Disposable {
 
   constructor(options: FileLogOptions) {
     const { dataFilesIn, dataPartOf, machines } = options;
-    // Without the key, nobody can test a guess of a file's contents against its digest.
+    // The digests use a random key, so that nobody can check a guess of a file's contents against them.
     const shared = { dataFilesIn, dataPartOf, key: randomBytes(32), onEvent: () => this.#countEvent() };
 
     this.#options = options;
@@ -95,7 +95,7 @@ export class FileLog implements ChangeObserver, Disposable {
   /** No step may start while a scan is due, or its changes would count for the steps before it. */
   async #scanUntilSettled(): Promise<number> {
     while (this.#boundaryMs !== undefined) {
-      // A script ends one step and begins the next in the same turn.
+      // Yield first, because a script ends one step and begins the next in the same turn of the event loop.
       await nextTurn();
       const boundaryMs = this.#boundaryMs;
       this.#boundaryMs = undefined;
@@ -116,7 +116,7 @@ export class FileLog implements ChangeObserver, Disposable {
     const found = [];
     for (const files of this.#machines) {
       const node = files.machine.name;
-      // Lost events leave no gap, because every folder is read instead.
+      // After an inotify overflow, rescan every directory, so that the lost events leave no gap in the log.
       if (hasOverflowed) files.tree.invalidate();
 
       const findings = yield* files.findChanges();
@@ -136,7 +136,7 @@ export class FileLog implements ChangeObserver, Disposable {
       found.push(...differences.slice(0, MAX_CHANGES).map((difference) => ({ node, difference, sinceMs })));
     }
 
-    // Only now, since a copy's source may be on any machine.
+    // Record the changes only after all machines are scanned, because a copy's source may be on any of them.
     for (const { difference, node, sinceMs } of found) {
       this.#recordChange(node, difference, sinceMs, boundaryMs);
       yield;
@@ -151,7 +151,7 @@ export class FileLog implements ChangeObserver, Disposable {
     const { clock, recorder } = this.#options;
     const { atUnixMs, ...fields } = difference;
 
-    // The file's own time only places the change between the two boundaries.
+    // The file's timestamp is only an estimate, used to place the change between the two scans.
     const estimateMs = Math.round(clock.nowMs() - (Date.now() - atUnixMs));
     const atMs = Math.min(Math.max(estimateMs, sinceMs), boundaryMs);
 
@@ -185,7 +185,10 @@ export class FileLog implements ChangeObserver, Disposable {
       .map(({ place }) => place);
   }
 
-  /** libuv hides inotify's overflow event. But it empties the queue in one turn, so a full one shows in the count. */
+  /**
+   * Detects an overflow of the inotify queue by counting events. libuv hides the overflow event, but it drains the
+   * queue in one turn of the event loop, so a full queue shows in the count.
+   */
   #countEvent(): void {
     if (this.#eventsInTurn === 0) setImmediate(() => (this.#eventsInTurn = 0));
     this.#eventsInTurn++;

@@ -30,7 +30,7 @@ interface TreeOptions extends Pick<Store, "dataFilesIn" | "dataPartOf"> {
 }
 
 const MAX_PATHS = 50_000;
-/** Two writes within one tick of the kernel's clock can leave the same times. */
+/** Two writes within one tick of the kernel's clock can leave a file with identical timestamps. */
 const CLOCK_TICK_MS = 20;
 /** A path was removed or replaced during the scan. The watch on its parent reports that. */
 const REPLACED_CODES = new Set(["ENOENT", "ENOTDIR", "ELOOP", "EINVAL"]);
@@ -74,7 +74,7 @@ export class FileTree implements Disposable {
     this.#mounts = mounts;
     this.#bootId = bootId;
 
-    // Parents come first, and may deal with their children.
+    // Sort parents first, because scanning a parent may also cover its children.
     for (const folder of [...this.#staleFolders].toSorted()) {
       if (this.#staleFolders.has(folder)) yield* this.#scanFolder(folder);
     }
@@ -120,7 +120,9 @@ export class FileTree implements Disposable {
     return [...entries].map(([name, stats]) => ({ ...stats, path: posix.join(folder, name) }));
   }
 
-  /** The watch comes first, so that nothing falls between the two. An event makes `owner` stale. */
+  /**
+   * Watches a directory and then lists it, in this order so that no change is missed. An event marks `owner` as stale.
+   */
   *#watchAndList(folder: string, owner: string): Work<Map<string, FileStats>> {
     this.#watch(folder, owner);
 
@@ -141,7 +143,7 @@ export class FileTree implements Disposable {
 
     const onChange = (): void => {
       onEvent();
-      // Not at once: the events that are queued already must be counted.
+      // Defer this, because the events that are already queued must still be counted.
       if (!this.#staleFolders.has(owner)) setImmediate(() => watches.dispose());
       this.#staleFolders.add(owner);
     };

@@ -1,9 +1,9 @@
 /** Which of a machine's paths the change log observes. */
 
-/** /dev and the host's /usr are left out, but for these folders. */
+/** The roots of the scan. /dev and the host's /usr are not observed, except for the directories listed here. */
 export const ROOT_FOLDERS = ["/", "/usr/local", "/dev/shm"];
 
-/** What changes by itself, or as a side effect of any command. A folder stands for all that is in it. */
+/** Paths that change on their own, or as a side effect of any command. A directory includes everything in it. */
 const IGNORED_PATHS = [
   // The operating system
   /^\/(?:dev|proc|sys)$/,

@@ -53,14 +53,15 @@ export class MachineFiles {
   }
 
   /**
-   * The first write to a folder is kept, as a step may have made it. analysis/changes/member-writes.ts decides that.
+   * Drops the member's own writes to its data directory. Keeps the first one, because a step may have made it
+   * (analysis/changes/member-writes.ts decides).
    */
   #dropMemberWrites({ earlier }: Scan): void {
     for (const [path, before] of earlier) {
       const after = this.tree.files.get(path);
       if (before?.state.type !== "data" || after?.state.type !== "data" || !isSameFile(before, after)) continue;
 
-      // A member purges old files, but never the last of a part.
+      // A member purges old files, but never the last file of a kind, such as its last log segment.
       if (removedFilesOf(before, after).some(({ left }) => left === 0)) continue;
 
       if (this.#busyFolders.has(path)) earlier.set(path, { ...before, version: after.version });
@@ -76,7 +77,7 @@ function refine(difference: FileDifference, scan: Scan, tree: FileTree): readonl
   if (scan.hasRebooted && change === "unchanged") return [];
   if (scan.hasRebooted && change === "removed" && isEmptiedAtBoot(path)) return [{ ...difference, isByBoot: true }];
 
-  // New data in the place of the old must not look like a member's write.
+  // Report replaced data as a removal and a creation, so that it does not look like a write by the member.
   const isNewData = after?.type === "data" && !isSameFile(scan.earlier.get(path), tree.files.get(path));
   if (change !== "rewritten" || before === undefined || !isNewData) return [difference];
 

@@ -11,7 +11,7 @@ import { withWorkers, type ObserverContext } from "../context.ts";
 const LEADER_WRITES_PER_SECOND = 1;
 /** A kubelet and an API server renew three leases in 10 s. The rest is for statuses and events. */
 const NODE_WRITES_PER_SECOND = 1;
-/** A runbook is taken to run this long at most after the API is back, whatever the RTO. */
+/** Assumes that a runbook ends at most this long after the API is back, whatever the RTO. */
 const MAX_RUNBOOK_MS = 300_000;
 const WRITER_COUNT = 32;
 

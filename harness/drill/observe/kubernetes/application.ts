@@ -49,7 +49,9 @@ export interface App {
 
 /** The parts of the sample application, which share a namespace. */
 export interface Sample {
-  /** It exists before the backup, and is never changed. A client outside the cluster asks it. */
+  /**
+   * The application that exists before the backup and never changes. A client outside the cluster sends it requests.
+   */
   readonly shop: App;
   /** It is deleted between the backup and the fault, so a restore brings it back. */
   readonly retired: App;
@@ -62,12 +64,14 @@ const SAMPLE_LABEL = "drillbook/sample";
 
 /** The shop in its usual namespace. On kubeadm, `chooseSample` decides where it runs. */
 export const SHOP: App = { namespace: "shop", name: "shop" };
-/** It is created after the recovery, on each node. */
+/** An application that is created after the recovery, with a pod on each node. */
 export const FRESH: App = { namespace: "default", name: "drillbook-new" };
-/** It has no pod until after the recovery. */
+/** An application that has no pods until it is scaled up after the recovery. */
 export const SCALED: App = { namespace: "default", name: "drillbook-scaled" };
 
-/** Its length is a multiple of three, so base64 encodes it the same way whatever follows. */
+/**
+ * The prefix of every password. Its length is a multiple of three, so its base64 form does not depend on what follows.
+ */
 const PASSWORD_START = "drillbook-password";
 /** Regular expressions that find an export of the applications' Secrets, in base64 or decoded. */
 export const SECRET_PATTERNS = [Buffer.from(PASSWORD_START).toString("base64"), `${PASSWORD_START}[0-9a-f]`];

@@ -26,7 +26,7 @@ export async function watchImages({ cluster, drill, ledger, run, spec }: Observe
   const call = firstToAnswer(cluster.nodes, async ({ name }, request) => callApi(name, request));
   const initialPods = await list(call, pathOf("pods"));
 
-  // A drill also ends if a step before the fault fails, so no other moment is certain to come.
+  // Record on disposal: a drill ends early if a step before the fault fails, so no other hook is certain to run.
   const record = async (): Promise<void> => {
     if (run.signal.aborted) return;
 

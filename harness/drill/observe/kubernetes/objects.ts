@@ -21,7 +21,9 @@ import {
 } from "./application.ts";
 import { observeObjects } from "./observe.ts";
 
-/** The cluster is steady by then. Only the Node of a machine that has just joined may still be on its way. */
+/**
+ * How long to wait for the objects. The cluster is steady by then, so only a newly joined machine's Node can be late.
+ */
 export const OBJECTS_WITHIN_MS = 15_000;
 const PAUSE_MS = 500;
 
@@ -84,7 +86,10 @@ export function problemsOfDeployment(deployment: KubeObject | null): readonly st
   return deployment?.spec?.replicas === 0 ? [`the deployment ${SHOP.namespace}/${SHOP.name} is left scaled to 0`] : [];
 }
 
-/** Compares the Node of one member. A machine that has joined anew has a new Node, which owes the old one nothing. */
+/**
+ * Compares one member's Node with its state before the fault. A machine that has rejoined has a new Node, which need
+ * not match the old one.
+ */
 export function problemOfNode(before: KubeObject | undefined, after: KubeObject | undefined): string | undefined {
   if (before === undefined) return undefined;
   if (after === undefined) return "is gone, although its machine is still a cluster member";

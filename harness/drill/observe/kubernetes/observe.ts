@@ -63,7 +63,7 @@ export const OBSERVERS: Readonly<Record<KubeadmCheckId, (scene: Scene) => Promis
 
 const ASK_SERVICES = new URL("ask-services.sh", import.meta.url);
 const TRY_TOKENS = new URL("try-tokens.sh", import.meta.url);
-/** Stands for a Service whose address was never seen. */
+/** A placeholder for the address of a Service that was never seen. */
 const NO_ADDRESS = "0.0.0.0:1";
 /** What the API server says if no key fits (apiserver, pkg/storage/value). */
 const DECRYPTION_ERRORS = [/transform/, /decrypt/, /no matching (?:key|prefix)/, /key .* not found/];
@@ -246,7 +246,7 @@ async function observeCredentials({ callOn, hostOf, members, nodes, pods, runnin
   try {
     listed = await pods();
   } catch (error) {
-    // That is only the error of the last member, which may be lost while another has a new CA.
+    // The error above comes only from the last member. That one may be down while another has a new CA, so ask each.
     const isRefusedBy = async (node: ClusterNode): Promise<boolean> =>
       refusesCredentials(await callOn(node)({ path: "/api" }));
     const refusals = await Promise.all(members.map(isRefusedBy));

@@ -5,7 +5,9 @@ import { currentMembers, type ObserverContext } from "../context.ts";
 import type { Observer } from "../observer.ts";
 import { ApiError, firstToAnswer, list, pathOf, type ApiCall, type KubeObject } from "./application.ts";
 
-/** Without the bindings, the run is inconclusive, so one failed request must not decide. */
+/**
+ * How long to retry reading the bindings. Without them the run is inconclusive, so one failed request is not enough.
+ */
 const READ_WITHIN_MS = 10_000;
 const PAUSE_MS = 500;
 

@@ -18,7 +18,7 @@ test("finds the shop through one node while another is silent", async () => {
   expect(await isShopServed([await startNode(), await startNode("shop")])).toBe(true);
 });
 
-test("does not take another application for the shop", async () => {
+test("reports the shop as down if another application answers", async () => {
   expect(await isShopServed([await startNode("retired")])).toBe(false);
 });
 

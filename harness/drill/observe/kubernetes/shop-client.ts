@@ -7,7 +7,9 @@ import type { ObserverContext } from "../context.ts";
 import { SHOP } from "./application.ts";
 
 export interface ShopClient extends Stoppable {
-  /** Has the nodes' first addresses. A Service that is made again gets another port, so this may be replaced. */
+  /**
+   * The shop's URLs, with the nodes' original addresses. A recreated Service gets a new port, so they may be replaced.
+   */
   urls: readonly string[];
   /** When the latest request that was served had been sent. */
   readonly servedAtMs: number;

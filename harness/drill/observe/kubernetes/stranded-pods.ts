@@ -12,7 +12,7 @@ const OWNERS_BOUND_TO_NODE: ReadonlySet<string> = new Set(["DaemonSet", "Node"])
 
 /** Decides how much longer one wait for Kubernetes lasts because of such pods. */
 export class StrandedPods {
-  /** As of the last poll. Empty if the API did not answer it. */
+  /** The stranded pods at the last poll. Empty if the API did not answer that poll. */
   pods: EntryOf<"stranded-pods">["pods"] = [];
 
   readonly #withinMs: number;
@@ -34,7 +34,7 @@ export class StrandedPods {
     return Math.min(this.#lastDueAtMs + this.#withinMs, this.#rtoEndMs);
   }
 
-  /** Those that an earlier poll has found, but the last one has not. */
+  /** The pods that an earlier poll found on a lost node, but the last poll did not. */
   get earlierPods(): readonly { readonly name: string; readonly node: string }[] {
     const allPods = [...this.#nodesByPod].map(([name, node]) => ({ name, node }));
     return allPods.filter(({ name }) => this.pods.every((pod) => pod.name !== name));

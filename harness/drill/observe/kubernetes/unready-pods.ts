@@ -12,7 +12,7 @@ const TAIL_POD_LOG = new URL("tail-pod-log.sh", import.meta.url);
 const API_SERVER = "kube-apiserver";
 const ON_NODE = { timeout: "5s" } as const;
 
-/** In a shorter wait, pods are usually just starting. */
+/** Unready pods are polled only once a wait has lasted this long. Before that, they are usually just starting. */
 const LONG_WAIT_MS = 30_000;
 const PAUSE_MS = 15_000;
 const MAX_PODS = 10;
@@ -32,7 +32,7 @@ export function watchUnreadyPods({ cluster, drill, ledger, run }: ObserverContex
     if (run.signal.aborted) return;
 
     const call = firstToAnswer(cluster.nodes.filter(runsCommands), async ({ name }, request) => callApi(name, request));
-    // It decides no outcome, so the drill goes on without it.
+    // The list of pods affects no outcome, so the drill continues if it cannot be read.
     const pods = await listUnreadyPods(call, withWorkers(cluster).nodes.filter(runsCommands)).catch(() => []);
     ledger.record({ kind: "unready-pods", atMs: run.clock.nowMs(), pods });
   };
@@ -74,7 +74,8 @@ export async function listUnreadyPods(call: ApiCall, nodes: readonly Node[]): Pr
   const lostNodes = new Set((await listLostNodes(call)).map(({ metadata }) => metadata.name));
   const isOnLostNode = (pod: Pod): boolean => lostNodes.has(pod.spec.nodeName ?? "");
 
-  // The checks report on Drillbook's own pods. A lost node's own pods, such as its kube-proxy, are needed nowhere else.
+  // Skip Drillbook's own pods, which the checks report on, and pods that are bound to a lost node, such as its
+  // kube-proxy.
   const unready = pods
     .filter((pod) => pod.status.phase !== "Succeeded" && !isPodReady(pod) && !isSample(pod.metadata))
     .filter((pod) => !isOnLostNode(pod) || !isBoundToNode(pod))
@@ -83,7 +84,7 @@ export async function listUnreadyPods(call: ApiCall, nodes: readonly Node[]): Pr
   const describe = async (pod: Pod): Promise<UnreadyPod> => {
     const node = nodes.find(({ name }) => name === pod.spec.nodeName);
     const described = await describePod(pod, node);
-    // The status of its containers is from before the loss.
+    // A pod on a lost node still has its container statuses from before the loss, so ignore them.
     return isOnLostNode(pod) ? { ...described, state: "its node is unreachable" } : described;
   };
   return Promise.all(unready.slice(0, MAX_PODS).map(describe));

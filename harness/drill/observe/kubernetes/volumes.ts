@@ -20,7 +20,7 @@ export function watchVolumes({ cluster, drill, ledger, run }: ObserverContext): 
   return {
     beforeFault: async () => record("before"),
     afterReadBack: async ({ isSteady }) => {
-      // Without the entry, the check is inconclusive.
+      // Ignore errors. If the volumes are not recorded, `volumes-kept` is inconclusive.
       if (isSteady) await record("after").catch(() => run.signal.throwIfAborted());
     },
   };

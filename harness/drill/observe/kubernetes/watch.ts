@@ -29,7 +29,9 @@ import { isShopServed, startShopClient, type ShopClient } from "./shop-client.ts
 import { StrandedPods } from "./stranded-pods.ts";
 
 const PAUSE_MS = 500;
-/** Longer than a request's timeout and the time until the next one. */
+/**
+ * The shop counts as down after this long without an answer. It exceeds a request's timeout plus the request interval.
+ */
 const SHOP_DOWN_AFTER_MS = 3000;
 
 /** What stays the same from one round of observations to the next. */
@@ -75,7 +77,7 @@ export async function watchKubernetes(
       if (!hasBackup) return;
 
       if (await mayBackupHoldStore()) await outliveBackup(setup);
-      // The judge still needs the revision, in case the runbook restores a copy that nobody has seen.
+      // Record the revision anyway: the judge needs it if the runbook restores a copy that Drillbook has not seen.
       else await ageBackup(ctx, setup.first, 0);
     },
     service: {
@@ -85,7 +87,8 @@ export async function watchKubernetes(
           ? observeAfterReboot(setup, setup.sample.shop)
           : observeUntilAllHold(setup, { shop: shopClient, membership, isCutShort, rtoEndMs }),
     },
-    // The read-back need not wait for the last requests. The second call does, and throws their error.
+    // Don't await this, so that the read-back can start. A later `stop()` awaits the last requests and throws their
+    // error.
     afterRecovery: () => void shopClient.stop().catch(() => {}),
     afterReadBack: shopClient.stop,
     [Symbol.asyncDispose]: async () => {
@@ -95,7 +98,10 @@ export async function watchKubernetes(
   };
 }
 
-/** Nobody restores the shop into a new cluster. But a restore may break that cluster, as with a webhook without its pod. */
+/**
+ * Observes a replacement cluster. The shop is not restored there, but a restore can still break the cluster, for
+ * example by bringing back a webhook without its pod.
+ */
 function watchNewCluster(setup: Setup): Observer {
   const membership = watchMembership(setup.ctx);
 
@@ -151,7 +157,7 @@ export async function createApplication(ctx: ObserverContext): Promise<Setup | u
   };
   if (ctx.spec.replacesCluster) return { ...setup, contents: new Map() };
 
-  // A second attempt would find the namespace, and take it for the user's.
+  // Don't retry this request: a second attempt would find the namespace and mistake it for the user's.
   await createNamespace(callOn(first), sample.shop.namespace);
   await create(call, sample.shop, 1, podSettings);
   await create(call, sample.retired, 1, podSettings);
@@ -283,7 +289,7 @@ async function observeUntilAllHold(
     deadlineMs ??= sentAtMs + settings.kubernetesWithinMs;
     const awaitsEviction = pending.isSubsetOf(CHECKS_NEEDING_PODS) && sentAtMs <= stranded.waitUntilMs;
     const isOverdue = sentAtMs > deadlineMs;
-    // An eviction moves pods, but adds no member.
+    // Don't wait for an eviction if the cluster has too few members, because moving pods adds no member.
     skipsEviction = isOverdue && awaitsEviction && membership.staysTooSmall();
     const isLastTry = (isOverdue && !awaitsEviction) || skipsEviction || isCutShort();
 

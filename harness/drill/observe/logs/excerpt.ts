@@ -86,7 +86,7 @@ function* redactedLines(content: Buffer, secrets: SecretFinder): Generator<{ end
   }
 }
 
-/** What all logs may add to the report. Each line also costs its markup. */
+/** The maximum number of characters that all logs together may add to the report, including each line's markup. */
 const BUDGET_CHARS = 600_000;
 const MARKUP_CHARS = 150;
 /** A log's line is a repetition if a similar one came within the same slot of this length. */

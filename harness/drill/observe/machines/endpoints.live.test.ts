@@ -40,6 +40,6 @@ test.for([client, undefined])("tells a port without TLS from a closed one (%#)",
   expect(await probeEndpoint([], endpoint, credentials)).toBe("no-connection");
 });
 
-test("blames no member if the relay cannot run", async () => {
+test("throws instead of blaming the member if the relay cannot run", async () => {
   await expect(probeEndpoint(["false"], { host: "127.0.0.1", port: 1 }, client)).rejects.toThrow("cannot probe");
 });

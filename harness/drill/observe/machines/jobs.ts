@@ -6,7 +6,9 @@ import type { Machine } from "../../../sandbox/machine/index.ts";
 
 const SCRIPT = new URL("list-jobs.sh", import.meta.url);
 
-/** A command may hold a password. With a key that is not stored, nobody can guess it from the digest. */
+/**
+ * The key for hashing jobs' commands, which may contain passwords. It is never stored, so the digests reveal nothing.
+ */
 const DIGEST_KEY = randomBytes(32);
 
 export async function listJobs(machine: Pick<Machine, "run">): Promise<readonly ScheduledJob[]> {

@@ -18,7 +18,7 @@ import { listUnits } from "./services.ts";
 
 const SCRIPT = new URL("facts.sh", import.meta.url);
 
-/** From here on, Linux hands out ports at random (ip_local_port_range). */
+/** The start of Linux's ephemeral port range (ip_local_port_range). */
 const FIRST_RANDOM_PORT = 32_768;
 const OTHERS_READ = 0o004;
 
@@ -155,7 +155,7 @@ async function probeEndpoints(ctx: ObserverContext, node: ClusterNode, facts: Fa
   if (prefix === undefined || facts.ports.length === 0) return undefined;
 
   const targets = await advertisedEndpoints(ctx, node);
-  // The other members use the peer port all the time.
+  // Skip the peer port: the other members use it constantly, so it needs no probe.
   const ports = facts.ports.filter((port) => port < FIRST_RANDOM_PORT && !node.peerUrl.endsWith(`:${port}`));
   for (const port of ports) {
     for (const host of facts.addresses) targets.push({ host, port, hostKind: "address" });

@@ -38,7 +38,8 @@ export async function listUnits(
   let starting: readonly Unit[] = [];
   let firstPoll: readonly Unit[] | undefined;
 
-  // A service in a crash loop is up for moments, which polls may always miss. The judge goes by its crashes.
+  // Don't wait for a service in a crash loop: polls may always miss its brief uptime. The judge uses its crashes
+  // instead.
   const isLooping = (unit: Unit): boolean => hasCrashedTwiceSince(firstPoll ?? [], unit);
 
   const haveSettled = async (): Promise<boolean> => {

@@ -23,6 +23,6 @@ export function watchStubs({ cluster, drill, ledger, run }: ObserverContext): Ob
     }
   };
 
-  // The fault may delete a machine, and a paused drill shows its verdict so far.
+  // Record at several points, because the fault may delete a machine, and a paused drill shows a preliminary verdict.
   return { beforeFault: record, afterRunbook: record, [Symbol.asyncDispose]: async () => record() };
 }

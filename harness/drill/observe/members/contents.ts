@@ -48,7 +48,7 @@ class RecoveryLeader implements Disposable {
     });
   }
 
-  /** Aborts when `node` changes. */
+  /** A signal that aborts when the leader (`node`) changes. */
   get tenure(): AbortSignal {
     return this.#tenure.signal;
   }

@@ -12,12 +12,14 @@ const MERGE_WITHIN_MS = 100;
 /** A member that has diverged gives a write another revision. Its event still comes at about that time. */
 const SAME_TIME_MS = 1000;
 
-/** Records on disposal, because a write's event can arrive before its answer. So stop the clients first. */
+/**
+ * Records key changes on disposal, because a write's watch event can arrive before its reply. Stop the clients first.
+ */
 export class KeyChanges implements Disposable {
   readonly #ctx: Pick<WatchContext, "ledger" | "run" | "spec">;
   readonly #subscription: Disposable;
   readonly #writesByKey = new Map<string, OperationEntry[]>();
-  /** Each member's watcher reports the same event. */
+  /** The events seen so far, deduplicated, because every member's watcher reports the same event. */
   readonly #events = new Map<string, SeenEvent>();
   #recoveryAtMs = Infinity;
 

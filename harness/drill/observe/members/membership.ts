@@ -4,7 +4,7 @@ import type { WatchContext } from "../context.ts";
 
 type Change = Pick<EntryOf<"cluster-change">, "change" | "name" | "subject">;
 
-/** By then, the next probe has answered the same question. */
+/** A poll can time out this soon, because by then the next regular probe has returned the member list anyway. */
 const POLL_TIMEOUT_MS = 250;
 
 /** The leader's status. Other members may lag behind, or belong to the cluster that a restore has replaced. */
@@ -20,7 +20,7 @@ export function watchMembership({ cluster, ledger, run }: WatchContext): Disposa
   let last: { readonly status: MemberStatus; readonly sentAtMs: number } | undefined;
   let leader: string | undefined;
 
-  // Several steps can run between two probes. A poll after each tells which of them have changed nothing.
+  // Several steps can run between two probes. Polling after each step shows which ones left the membership unchanged.
   const confirmUnchanged = async (node: string): Promise<void> => {
     const sentAtMs = run.clock.nowMs();
     const status = await cluster.status(node, { timeoutMs: POLL_TIMEOUT_MS }).catch(() => undefined);
@@ -46,7 +46,10 @@ export function watchMembership({ cluster, ledger, run }: WatchContext): Disposa
   });
 }
 
-/** Leaves out the steps of code, which may come by the thousand. */
+/**
+ * Whether an entry is a recovery step from a plan. Scripts and functions are left out, as they can run thousands of
+ * steps.
+ */
 function isPlannedRecoveryStep(entry: LedgerEntry): boolean {
   return entry.kind === "step" && entry.part === "recovery" && entry.status === "ran" && entry.number === undefined;
 }

@@ -45,7 +45,7 @@ test("leaves out a warning from before the fault, unless it has another reason",
   expect(problems).toMatchObject([{ level: "warning", message: "rejected", error: "bad certificate" }]);
 });
 
-test("leaves out information, and what etcd logs at an orderly stop", async () => {
+test("ignores info lines, and the errors that etcd logs at a clean shutdown", async () => {
   const lines = [etcdLine("info", "ready"), etcdLine("error", "serving failed", "http: Server closed")];
   expect(await problemsIn([], lines)).toEqual([]);
 });

@@ -9,13 +9,21 @@ type LoggedProblem = EntryOf<"trouble">;
 const MAX_TEXT_LENGTH = 500;
 /** The verdict quotes a fatal error in full, and etcd may put the whole member list before its reason. */
 const MAX_FATAL_LENGTH = 4000;
-/** For each node, source and level. A cause comes before the flood of its consequences. */
+/**
+ * The maximum number of kinds per node, source and level. The first ones are kept, since a cause precedes its effects.
+ */
 const MAX_KINDS = 40;
 
-/** The members' logs and the kubelet's are read apart, and must not use the same id. */
+/**
+ * The members' logs and the kubelet's log have separate recorders, which share this map so that their ids don't
+ * collide.
+ */
 const idsByKindIn = memoize((_ledger: object) => new Map<string, number>());
 
-/** Records a kind when it first occurs. Its count follows after the runbook, before our restarts, and on disposal. */
+/**
+ * Records each kind of problem when it first occurs. Records the counts after the runbook, before Drillbook's restarts,
+ * and on disposal.
+ */
 export class ProblemRecorder implements Disposable {
   readonly #ctx: Pick<ObserverContext, "ledger" | "run">;
   readonly #subscription: Disposable;
@@ -92,7 +100,7 @@ function withoutNumber(word: string): string {
   return /\d/.test(word) ? "#" : word;
 }
 
-/** Keeps both ends, since Go's errors end with their reason. */
+/** Shortens a message by cutting out its middle, because Go errors end with their root cause. */
 export function shorten(text: string, maxLength: number): string {
   const half = maxLength / 2;
   return text.length <= maxLength ? text : `${text.slice(0, half - 1)}…${text.slice(-half)}`;

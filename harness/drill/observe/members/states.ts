@@ -22,7 +22,7 @@ export async function watchMemberStates(
     start: ProcessStart,
   ): Promise<void> => {
     const startedAtMs = runTimeOf(run.clock, start.startedAtUnixMs);
-    // Before the fault, what the member has made itself counts too.
+    // For the state before the fault, include the data that the member itself has written since its start.
     const seenStart = when === "before" ? { ...start, startedAtUnixMs: Infinity } : start;
 
     try {

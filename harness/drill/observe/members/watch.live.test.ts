@@ -81,7 +81,7 @@ test("names an environment file whose path has a specifier", async (context) => 
   await expect.poll(() => lastState()?.settingFiles.map(({ path }) => path)).toContain("/etc/default/etcd");
 });
 
-test("records what a member may not open, and its last words", async (context) => {
+test("records a file that a member may not open, and the member's fatal error", async (context) => {
   const { node } = await watched(context);
   await node.run(`${STOP}; chown root /var/lib/etcd/member/snap/db; ${RESTART} || true`);
 

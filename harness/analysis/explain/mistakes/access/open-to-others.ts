@@ -51,7 +51,7 @@ function remedyOf(run: FailedRun, { kind, name, node, path = name }: Difference)
   if (kind === "data-readable") {
     if (!state?.data || !isBelow(path, state.data.path)) return `chmod go-rwx ${path}`;
 
-    // A mode does not keep out the folder's owner.
+    // chmod does not lock out the directory's owner, so the fix may have to change the owner too.
     const { owner, path: folder } = state.data;
     const hasOtherOwner = state.user === "root" && owner !== null && owner !== "root";
     return `${hasOtherOwner ? `chown -R root ${folder}; ` : ""}chmod go-rwx ${folder}`;

@@ -38,7 +38,10 @@ export const wrongOwner: Mistake = {
   },
 };
 
-/** If the runbook stops at the first start, the other members have the same problem without showing it. */
+/**
+ * Finds the members that were never started but have the same access problem, as happens when the runbook stops at the
+ * first start.
+ */
 function unstartedAlike(run: FailedRun, [first]: readonly StartedMember[]): readonly { readonly node: string }[] {
   const denied = first?.start.data?.denied;
   if (!denied || first.start.data?.found === "missing") return [];
@@ -119,13 +122,16 @@ function blame(run: FailedRun, start: MemberState, where: string): Omit<Diagnosi
   return { steps: stepsOf([creation]), action: `created ${denied.path}, owned by ${denied.owner}. ${runsAs}.`, fix };
 }
 
-/** The store's own files have no entries, so their folder stands for them. */
+/** Whether a change set the mode of `target`. The change log records the store's files only as their directory. */
 function setsModeOf(target: string, { after, before, path }: FileChange): boolean {
   if (path === target) return before?.mode !== after?.mode;
   return isBelow(target, path) && after?.hasLockedFiles === true && !before?.hasLockedFiles;
 }
 
-/** A chown without -R changes nothing if the top folder has that owner already. */
+/**
+ * Finds a step right after this change that changed nothing, such as a chown without -R on a directory that already has
+ * that owner.
+ */
 function idleStepAfter(run: FailedRun, { atMs, node }: FileChange, start: MemberState): StepEntry | undefined {
   const next = entriesOf(run.ledger, "step").find((step) => step.node === node && (step.startMs ?? 0) > atMs);
   const startLines = new Set(stepsThatStarted(run, start).map(lineOf));

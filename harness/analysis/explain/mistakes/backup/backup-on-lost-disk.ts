@@ -2,7 +2,7 @@ import { hostName } from "../../../../ledger/index.ts";
 import { arrivalOf, backupsOf } from "../../../measure/index.ts";
 import type { Mistake } from "../mistake.ts";
 
-/** The backup lies beside the data that it should outlast. */
+/** The backup is stored on the same disk as the data, so the fault destroys both. */
 export const backupOnLostDisk: Mistake = {
   id: "backup-on-lost-disk",
   source: "https://etcd.io/docs/v3.6/op-guide/recovery/",

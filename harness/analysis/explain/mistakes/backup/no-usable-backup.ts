@@ -2,7 +2,7 @@ import { entriesOf, hostName, type Ledger, type StepEntry } from "../../../../le
 import { arrivalOf, backupsOf, backupWrites, preparationChanges, takesAway } from "../../../measure/index.ts";
 import type { Mistake } from "../mistake.ts";
 
-/** The backup job ends well, and has saved nothing that can be restored. */
+/** The backup steps succeed, but save nothing that can be restored. */
 export const noUsableBackup: Mistake = {
   id: "no-usable-backup",
   source: "https://etcd.io/docs/v3.6/op-guide/recovery/",
@@ -49,7 +49,10 @@ function toleratedFailures(ledger: Ledger): readonly StepEntry[] {
   return entriesOf(ledger, "step").filter(({ exitCode, part }) => part === "preparation" && (exitCode ?? 0) !== 0);
 }
 
-/** The step that should have saved the snapshot, by the best sign that there is. Later ones fail for want of it. */
+/**
+ * Finds the step that most likely should have saved the snapshot. Later steps fail only because the snapshot is
+ * missing.
+ */
 function failedAttempts(ledger: Ledger): readonly StepEntry[] {
   const failures = toleratedFailures(ledger);
   const emptyFiles = preparationChanges(ledger).filter(
@@ -60,7 +63,7 @@ function failedAttempts(ledger: Ledger): readonly StepEntry[] {
 
   const candidates = [
     leftEmptyFile.filter((step) => failures.includes(step)).slice(0, 1),
-    // A condition that is false exits with 1 too, but says nothing.
+    // A false shell condition also exits with 1, but prints nothing, so require some output.
     failures.filter(({ exitCode, outputBytes }) => outputBytes > 0 || exitCode !== 1).slice(0, 1),
     leftEmptyFile,
     failures,

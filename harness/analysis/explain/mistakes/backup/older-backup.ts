@@ -27,7 +27,7 @@ export const olderBackup: Mistake = {
     const choices = usable.filter((file) => remaining.includes(file));
     const firstLostRevision = lostWrites.reduce((first, { revision }) => Math.min(first, Number(revision)), Infinity);
 
-    // The restored backup is the one after which the loss begins.
+    // Assume that the runbook restored the newest backup that is older than the first lost write.
     const [newest] = choices;
     const restored = choices.find(({ revision }) => Number(revision) < firstLostRevision);
     if (newest === undefined || restored === undefined || restored === newest) return undefined;

@@ -11,7 +11,7 @@ import { SECURITY } from "../sources.ts";
 import { certificateForOldAddress } from "./certificate-for-old-address.ts";
 
 interface Defect {
-  /** It continues "a certificate that". */
+  /** The end of a sentence that begins with "a certificate that", e.g. `is not signed by its trusted CA`. */
   readonly problem: string;
   readonly fix?: string;
 }
@@ -50,7 +50,7 @@ function defectOf(run: FailedRun, member: StartedMember, file: TlsFile): Defect 
   const { certificate, holds, path } = file;
   if (holds !== "certificate" || certificate === null) return undefined;
 
-  // etcd reads the file again for each connection, so the one of its start may be gone.
+  // etcd rereads the certificate for each connection, so it may no longer use the one that it started with.
   const lastWrite = historyOf(run, { node: member.node, path }).findLast(isWrite);
   if (member.isRunning && (lastWrite?.atMs ?? 0) > member.start.startedAtMs) return undefined;
 
@@ -68,7 +68,10 @@ function defectOf(run: FailedRun, member: StartedMember, file: TlsFile): Defect 
   return newDefectOf(member, file) ?? missingNames(run, member, file);
 }
 
-/** What was so before the fault has worked. For example, a cluster may have one CA for its servers, and another for clients. */
+/**
+ * Finds a defect that the certificate did not have before the fault. An older one is evidently harmless: for example, a
+ * cluster may have one CA for its servers and another for its clients.
+ */
 function newDefectOf({ before }: StartedMember, { certificate, setting }: TlsFile): Defect | undefined {
   if (certificate === null) return undefined;
 
@@ -128,12 +131,12 @@ function stepsBehind(run: FailedRun, { node, start }: StartedMember, file: TlsFi
   return stepsOf([write && !suitsAnother ? originOf(run, write) : write]);
 }
 
-/** It is mostly the peers that say why. */
+/** Quotes the latest TLS error from any member's log, because it is usually the peers that log why they refuse. */
 function describeRefusal(run: FailedRun): string | undefined {
   const problems = membersOf(run).flatMap((member) => loggedProblemsOf(run, member));
   const refusals = problems.filter(({ error }) => /^tls: |x509/.test(error ?? ""));
 
-  // An early one may still be about the old certificate.
+  // Use the latest error, because an earlier one may still be about the old certificate.
   const reason = refusals.toSorted((first, second) => first.lastAtMs - second.lastAtMs).at(-1)?.error ?? undefined;
   return reason === undefined ? undefined : `${run.program} logged: "${shorten(reason)}".`;
 }

@@ -115,7 +115,7 @@ interface Room {
   readonly remedyForAll: string;
 }
 
-/** What the steps did to give these members room. Undefined if they had it all along. */
+/** What the steps did to free space on these members. Undefined if the members always had enough space. */
 function roomMadeOn(run: FailedRun, members: readonly MemberFacts[]): Room | undefined {
   const raised = members.filter(({ before, start }) => before && start && quotaBytesOf(start) > quotaBytesOf(before));
   if (raised.length > 0) {
@@ -144,7 +144,8 @@ function blameHalfDoneWork(run: FailedRun, full: readonly MemberFacts[]): Omit<D
       : { steps: [defragmentation], action: `defragmented, but ${stillFull}.`, fix };
   }
 
-  // The current keys may need all that space, and then another compaction does not help.
+  // If the database is still full after both, the live keys may need all that space, so don't suggest another
+  // compaction.
   if (defragmentation !== undefined && defragmentation.atMs >= compaction.atMs) {
     return { steps: [compaction, defragmentation], action: `compacted and defragmented, but ${stillFull}.` };
   }

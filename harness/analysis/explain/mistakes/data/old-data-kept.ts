@@ -38,7 +38,7 @@ export const oldDataKept: Mistake = {
     const starts = members.flatMap(({ start }) => stepsThatStarted(run, start));
     const oldData = `the old data in ${folder}, which belongs to a removed member`;
 
-    // The last of these may have been meant to delete it. Among many such steps, it is likely innocent.
+    // A step that changed nothing may have been meant to delete the old data. If there are many, blame none of them.
     const idle = idleStepsBefore(run, members[0].start).filter((step) => !starts.includes(step));
     if (starts.length === 0 || idle.length === 0 || idle.length > MAX_IDLE_STEPS) {
       return {

@@ -22,10 +22,11 @@ export const forcedWrongMember: Mistake = {
     });
     const blame = { steps: stepsOf(forced), action: `set ${SETTING} on ${listHosts(run.ledger, forced)}.` };
 
-    // Without data, the flag does nothing.
+    // --force-new-cluster has no effect on a member without data.
     const founders = forced.filter(({ start }) => start.data?.found === "data");
 
-    // Several founders that keep their data may leave only one leader: each exits if another says that it was removed.
+    // Several forced members may still end up with only one leader, because each exits when another tells it that it
+    // was removed.
     const rivals = founders.filter(({ firstStart, start }) => firstStart.startedAtMs <= start.startedAtMs);
     if (rivals.length > 1 && run.hasFailed("converged")) {
       return {

@@ -12,7 +12,7 @@ export const learnerLeft: Mistake = {
 
   find(run) {
     const learner = listedMembers(run).find(({ isLearner, name }) => isLearner && name !== "");
-    // A health check fails at a learner, and etcd takes no second one.
+    // A learner can stop the runbook: a health check fails on it, and etcd refuses to add a second learner.
     const stoppedAtLearner = /not supported for learner|too many learner/.test(run.failedStep?.outputTail ?? "");
     if (learner === undefined || run.program !== "etcd" || (run.failedStep && !stoppedAtLearner)) return undefined;
 

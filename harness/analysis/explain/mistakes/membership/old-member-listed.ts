@@ -6,7 +6,7 @@ import type { Mistake } from "../mistake.ts";
 import { idOf, nameOf } from "../pasteable.ts";
 import { MEMBERSHIP } from "../sources.ts";
 
-/** A join writes it before it looks at etcd (cmd/kubeadm/app/cmd/join.go). */
+/** `kubeadm join` writes this manifest before it contacts etcd (cmd/kubeadm/app/cmd/join.go). */
 const API_SERVER_MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml";
 
 export const oldMemberListed: Mistake = {

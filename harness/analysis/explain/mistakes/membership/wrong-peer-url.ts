@@ -13,7 +13,7 @@ export const wrongPeerUrl: Mistake = {
     const [member] = failedJoiners(run);
     if (member === undefined || listedEntryOf(run, member)?.name === "") return undefined;
 
-    // An entry with another machine's URL may rightly wait for that machine.
+    // Ignore entries with another machine's URL, because that machine may still be about to join.
     const entriesOfMachines = new Set(membersOf(run).map((other) => listedEntryOf(run, other)));
     const added = listedMembers(run).find((entry) => entry.name === "" && !entriesOfMachines.has(entry));
     if (added === undefined) return undefined;

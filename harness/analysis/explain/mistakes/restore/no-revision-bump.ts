@@ -36,7 +36,7 @@ export const noRevisionBump: Mistake = {
     const staleClients = run.summaryOf("new-pods-run", "services-routed", "pods-match-api", "api-caches-current");
     if (run.program !== "etcd" || (isAllowed && staleClients === undefined)) return undefined;
 
-    // A snapshot of the survivor needs no bump, and one would only hide that it lacks writes.
+    // A snapshot of the surviving member needs no revision bump. A bump would only hide that the snapshot lacks writes.
     const isBackup = recoveryPoint.kind === "backup";
     const hasGoneBack =
       run.hasFailed("revision-monotonic") && !run.hasFailed("acknowledged-writes-kept", "members-agree");
@@ -79,7 +79,10 @@ function describeBackupAge({ ledger, timeline }: FailedRun, members: readonly St
   return `In this drill, the backup was ${listOf(ages)} old at the time of the fault. Restoring a fresh one hides the problem, because etcd soon reaches its old revision again.`;
 }
 
-/** Whether the recovery itself takes the snapshot. Where no plan says so, both must stand under one heading. */
+/**
+ * Whether the recovery itself saves the snapshot that it restores. Without a plan, the save and the restore must be
+ * under the same heading.
+ */
 function savesFirst({ earlier, headings, part }: WrittenCommand): boolean {
   return earlier.some((save) => {
     if (!save.savesSnapshot || save.part !== part) return false;
@@ -98,7 +101,8 @@ function isAheadOfBackup({ ledger }: FailedRun, { firstStart: { data } }: Starte
 function isBehind(run: FailedRun, { firstStart: { data }, restore }: StartedMember, bump = 0n): boolean {
   if (!data?.revision || restore === undefined) return false;
 
-  // A member that is restored late is behind the writes that the other restored members have taken meanwhile.
+  // Count only writes before the first restore. A member that is restored late is always behind the writes that the
+  // other restored members have accepted since.
   const firstRestoreMs = Math.min(...startedMembers(run).flatMap((member) => member.restore?.atMs ?? []));
   const restored = BigInt(data.revision) + bump;
   return entriesOf(run.ledger, "operation").some(

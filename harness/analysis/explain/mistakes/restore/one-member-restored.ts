@@ -58,7 +58,7 @@ export const oneMemberRestored: Mistake = {
   },
 };
 
-/** A kubelet starts such a member again and again. */
+/** Whether a member fails on data that has no readable revision. A kubelet keeps restarting such a member. */
 function hasBrokenData({ isServing, start }: MemberFacts): boolean {
   return !isServing && start?.data?.found === "data" && start.data.revision === null;
 }

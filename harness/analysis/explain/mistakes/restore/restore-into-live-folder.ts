@@ -18,7 +18,7 @@ export const restoreIntoLiveFolder: Mistake = {
     if (folder !== "/var/lib/etcd" || command.drill?.deletesAll !== undefined) return undefined;
     if (restoresIntoLiveCluster(command)) return undefined;
 
-    // One call of ssh may both empty the folder and restore.
+    // The same command may empty the directory before it restores, for example in a single call of ssh.
     const [ownStart] = command.text.split("snapshot restore");
     const before = `${command.before}\n${ownStart}`;
     if (/\b(?:rm|mv|find) .*(?:\/var\/lib\/etcd|\$|\{\{)/.test(before) || before.includes("state=absent")) {

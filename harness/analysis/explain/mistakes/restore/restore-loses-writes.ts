@@ -21,7 +21,7 @@ export const restoreLosesWrites: Mistake = {
     const restoredAtMs = Math.min(...members.map(({ firstStart }) => firstStart.startedAtMs));
     const lacking = run.lostWrites.filter(({ atMs }) => atMs < restoredAtMs);
 
-    // Whatever also takes later writes has struck after the restore.
+    // If writes that are newer than the restore are lost too, something after the restore caused the loss.
     if (members.length === 0 || lacking.length === 0 || lacking.length < run.lostWrites.length) return undefined;
     if (clusterChanges(run, "keys").some(({ change }) => change === "removed")) return undefined;
 

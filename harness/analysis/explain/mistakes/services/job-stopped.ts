@@ -13,7 +13,7 @@ export const jobStopped: Mistake = {
   isSideEffect: true,
 
   find(run) {
-    // left-disabled has the member's own unit.
+    // Skip the member's own unit, which the mistake left-disabled covers.
     const sideEffects = sideEffectsOf(run, "unit-disabled", "unit-stopped", "job-lost").filter(({ name }) =>
       membersOf(run).every(({ before }) => name !== `${before?.process ?? run.program}.service`),
     );

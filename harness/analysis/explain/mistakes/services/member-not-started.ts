@@ -40,7 +40,7 @@ export const memberNotStarted: Mistake = {
     const isStartEnough = unrestoredNodes(run.ledger).length === 0 && members.every((member) => hasData(run, member));
     const fix = isStartEnough ? `start it on ${listHosts(run.ledger, members)}.` : undefined;
 
-    // If these members were prepared before the others started, that step has left them out.
+    // If these members were prepared before the others were started, blame the step that started only the others.
     const preparations = members.map((member) => lastPreparationOf(run, member));
     const preparedAtMs = Math.max(...preparations.map((change) => change?.atMs ?? 0));
     const others = startedMembers(run)

@@ -53,7 +53,8 @@ function unloadedEditOf(run: FailedRun, member: StartedMember): FileChange | und
   if (stepsThatStarted(run, start).some((step) => warnings.includes(step))) return edit;
   if (hasReloaded(run, edit, start) !== false) return undefined;
 
-  // If a restart is pending, `systemctl start` warns too, but the start is systemd's.
+  // `systemctl start` also prints the warning while an automatic restart is pending. The start then counts as
+  // systemd's.
   const hasWarned = warnings.some((step) => step.node === node && step.atMs >= edit.atMs);
   if (hasWarned && isAutomaticStart(run.ledger, start)) return edit;
 
@@ -73,7 +74,7 @@ function failsUnchanged(
   { dataWrite, isRunning, isServing, firstStart, start }: StartedMember,
   before: MemberState,
 ): boolean {
-  // Even another spelling of a value shows that systemd has read the edit.
+  // Compare the raw values, because even a different spelling of a value shows that systemd has read the edit.
   const givenTo = ({ ignoredSettings, settings, user }: MemberState) => ({ ignoredSettings, settings, user });
   const hasOldData = dataWrite === undefined && firstStart.data?.found === "data";
 

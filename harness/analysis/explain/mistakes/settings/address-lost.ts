@@ -8,7 +8,8 @@ export const addressLost: Mistake = {
   isSideEffect: true,
 
   find(run) {
-    // An advertised address that does not answer was added, and not left out.
+    // Only listen-* settings count. If an advertised address does not answer, the runbook added it rather than dropped
+    // it.
     const sideEffects = sideEffectsOf(run, "address-lost").filter(({ setting }) => setting?.startsWith("listen-"));
     if (sideEffects[0] === undefined) return undefined;
 

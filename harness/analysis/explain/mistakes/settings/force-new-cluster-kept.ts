@@ -17,7 +17,7 @@ export const forceNewClusterKept: Mistake = {
     const writesFlag = ANY_SPELLING.test(text) && />>|\bsed |\btee /.test(text) && !/\/d\b|false|grep/.test(text);
     if (!writesFlag || !/start|manifests/.test(`${text}\n${after}`) || ANY_SPELLING.test(after)) return undefined;
 
-    // What a later edit of that file removes, only a run can tell.
+    // If a later command edits the same file, it may remove the flag. Only a run can tell, so add no note.
     const files = text.match(/(?<=[\s>])\/[\w.-]+\/[\w./-]+/g) ?? [];
     const edits = after.split("\n").filter((line) => /\b(?:sed|perl|awk|grep -v|yq|vim?|nano) /.test(line));
     if (edits.some((edit) => files.some((file) => edit.includes(file)))) return undefined;
@@ -59,7 +59,10 @@ export const forceNewClusterKept: Mistake = {
   },
 };
 
-/** Without a restart, the last start tells, if the runbook has ended and has not changed the settings since. */
+/**
+ * The member's state at its next start. If the drill did not restart it, use its last start, provided that the runbook
+ * finished and has not changed the settings since.
+ */
 function stateAtNextStart(run: FailedRun, { node, restart, start }: MemberFacts): MemberState | undefined {
   if (restart !== undefined || start === undefined || run.failedStep !== undefined) return restart;
 

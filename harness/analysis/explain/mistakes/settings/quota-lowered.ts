@@ -33,7 +33,7 @@ export const quotaLowered: Mistake = {
   },
 };
 
-/** A spare machine had no member, so it is held to what another member had. */
+/** The member's state before the fault. A spare machine had no member, so use the state of an original member. */
 function oldStateOf(run: FailedRun, { before }: StartedMember): MemberState | undefined {
   return before ?? originalMembers(run)[0]?.before;
 }

@@ -4,7 +4,7 @@ import { membersOf, type MemberFacts } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
 import { CONFIGURATION } from "../sources.ts";
 
-/** These have mistakes of their own. */
+/** Settings that other mistakes in the catalogue cover. */
 const OTHER_SETTINGS = new Set(["force-new-cluster", "data-dir"]);
 
 export const settingChanged: Mistake = {

@@ -37,7 +37,7 @@ function overriddenByFile(run: FailedRun, { before, node, start }: StartedMember
   };
 }
 
-/** etcd skips an unknown name in its configuration file without a word. */
+/** Finds a misspelled setting. etcd silently ignores unknown names in its configuration file. */
 function misspelled(run: FailedRun, member: StartedMember): Diagnosis | undefined {
   const { before, node, start } = member;
   const name = Object.keys(start.settings).find((key) => /_|^-/.test(key) && before?.settings[key] === undefined);
