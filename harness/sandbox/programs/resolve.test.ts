@@ -12,11 +12,12 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { DrillError } from "../../core/index.ts";
+import { DrillError, messageOf } from "../../core/index.ts";
 import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { ETCD } from "./families.ts";
 import { inspectTools } from "./inspect.ts";
 import type { ResolvedProgram } from "./program.ts";
-import { resolvePrograms } from "./resolve.ts";
+import { resolveGroup, resolvePrograms } from "./resolve.ts";
 
 const NAMES = ["etcd", "etcdctl", "etcdutl"];
 
@@ -226,6 +227,23 @@ describe("the cache", () => {
     writeFileSync(machine.cacheDir, "a file where the folder should be");
     await expect(resolve(machine)).rejects.toThrow("XDG_CACHE_HOME");
   });
+});
+
+test.for([
+  { installed: undefined, promisesFixes: true },
+  { installed: "3.5.21", promisesFixes: false },
+])("refers to fixes only if it lists one, with etcd $installed on PATH", async ({ installed, promisesFixes }) => {
+  using machine = fakeMachine();
+  if (installed !== undefined) machine.addEtcd(installed);
+  const onlyFromPath = { ...ETCD, sources: ["path" as const] };
+
+  const message = await resolveGroup(onlyFromPath, machine, { progress() {}, versions: { etcd: "3.6.1" } }).then(
+    () => expect.unreachable(),
+    messageOf,
+  );
+
+  expect(message.includes("Remedy:")).toBe(promisesFixes);
+  expect(message.includes("one of these fixes")).toBe(promisesFixes);
 });
 
 describe("sudo", () => {

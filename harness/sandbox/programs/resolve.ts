@@ -202,6 +202,7 @@ export async function resolveGroup(group: ProgramGroup, machine: ToolHost, optio
 
   const names = programNamesOf(group);
   const failures: string[] = [];
+  let hasRemedy = false;
   for (const source of group.sources) {
     if (options.signal?.aborted) {
       throw new DrillError("interrupted", "programs", `Stopped while looking for ${names}.`);
@@ -210,15 +211,18 @@ export async function resolveGroup(group: ProgramGroup, machine: ToolHost, optio
     const result = await trySource(source, group, machine, options);
     if ("programs" in result) return result.programs;
 
-    failures.push(`  ${SOURCES[source].title}: ${result.reason}`);
+    const remedy = result.remedy === undefined ? "" : ` Remedy: ${result.remedy}.`;
+    failures.push(`  ${SOURCES[source].title}: ${result.reason}${remedy}`);
+    hasRemedy ||= result.remedy !== undefined;
   }
 
   const wanted = version === undefined ? names : `${names} ${version}`;
   const cause = failures.join("\n");
+  const advice = hasRemedy ? "Apply any one of these fixes" : "Remove the cause of any one of these failures";
   const lines = [
     `The drill needs ${wanted}, which Drillbook could not get from any source:`,
     cause,
-    `Apply any one of these fixes, then run \`${PROGRAM} doctor\` to check again.`,
+    `${advice}, then run \`${PROGRAM} doctor\` to check again.`,
   ];
 
   throw new DrillError("environment", "programs", lines.join("\n"), { cause });
@@ -230,13 +234,13 @@ async function trySource(
   group: ProgramGroup,
   machine: ToolHost,
   options: ResolveOptions,
-): Promise<{ readonly programs: Programs } | { readonly reason: string }> {
+): Promise<{ readonly programs: Programs } | { readonly reason: string; readonly remedy?: string }> {
   const { choosesVersion, title } = SOURCES[source];
   const version = wantedVersionOf(group, options);
 
   const lookup = await lookUpVersion(SOURCES[source], group, machine, version);
   if (lookup.kind === "absent") {
-    return { reason: `${lookup.reason}. Remedy: ${lookup.remedy}.` };
+    return { reason: `${lookup.reason}.`, remedy: lookup.remedy };
   }
 
   if (lookup.kind === "ready") {
