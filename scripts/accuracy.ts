@@ -25,7 +25,7 @@ const options = parseScriptOptions(USAGE, { only: "*" }, ["missing", "stored"]);
 const selected = RUNBOOKS.filter(({ name }) => matchesGlob(name, options.only));
 const isWholeCampaign = selected.length === RUNBOOKS.length;
 if (selected.length === 0) {
-  console.error(`No runbook matches ${options.only}. docs/reference/accuracy.md has their names.`);
+  console.error(`No runbook matches ${options.only}. Use --stored without --only to list them.`);
   process.exit(2);
 }
 

@@ -1,11 +1,9 @@
 /** `npm run generate-docs`: writes the generated pages of docs/. docs.integration.test.ts compares them. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { PLANTED_BUGS } from "../fixtures/defects/planted.ts";
-import { mutantTableMarkdown } from "../fixtures/mutants/matrix.ts";
 import { apiPage } from "./generate-docs/api.ts";
 import { findingsPage } from "./generate-docs/findings.ts";
-import { checksPage, commandsPage, drillsPage, planPage, table } from "./generate-docs/reference.ts";
+import { checksPage, commandsPage, drillsPage, planPage } from "./generate-docs/reference.ts";
 
 export const GENERATED_PAGES = {
   "docs/reference/api.md": apiPage,
@@ -14,7 +12,6 @@ export const GENERATED_PAGES = {
   "docs/reference/drills.md": drillsPage,
   "docs/reference/plan.md": planPage,
   "docs/explanation/findings.md": findingsPage,
-  "docs/contributing/planted-bugs.md": plantedBugsPage,
 };
 
 export async function render(page: () => string[] | Promise<string[]>): Promise<string> {
@@ -26,29 +23,4 @@ if (import.meta.main) {
   for (const [path, page] of Object.entries(GENERATED_PAGES)) {
     writeFileSync(join(import.meta.dirname, "..", path), await render(page));
   }
-}
-
-function plantedBugsPage(): string[] {
-  const rows = PLANTED_BUGS.map(({ id, bug, upstreamIssue, expected: { caughtBy, message, outcome } }) => [
-    `\`${id}\``,
-    bug,
-    outcome,
-    `${describeCatcher(caughtBy)}: "${message}"`,
-    upstreamIssue?.replace(/^https:..github\.com\/(.+)\/(?:issues|pull)\/(\d+)$/, "[$1#$2]($&)") ?? "",
-  ]);
-
-  return [
-    "# Planted bugs",
-    `Each of these ${rows.length} bugs is planted in a drill that otherwise passes. The cluster is in memory, or the worker is fake; the rest is real. Run one with \`npx vitest run fixtures/defects -t BUG\`.`,
-    table(["bug", "what is planted", "outcome", "caught by", "seen at"], rows),
-    "## Mutants",
-    "Each [check](../reference/checks.md) has a mutant: one defect in a healthy ledger. `npx vitest run fixtures/mutants` applies every check to every mutant, and fails on any effect that is not listed here.",
-    mutantTableMarkdown(),
-  ];
-}
-
-function describeCatcher(caughtBy: string): string {
-  if (caughtBy === "note") return "a note of the verdict";
-  if (caughtBy === "refused") return "the command's own message";
-  return `\`${caughtBy}\``;
 }

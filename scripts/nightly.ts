@@ -10,6 +10,7 @@ import { existsSync, globSync, mkdirSync, mkdtempDisposableSync, readFileSync, r
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { execa, ExecaError } from "execa";
+import { STARTER_DRILLS } from "../harness/runner/load/catalogue.ts";
 import picomatch from "picomatch";
 import type { JsonTestResults } from "vitest/node";
 import { tryOr, unknownName } from "../harness/core/index.ts";
@@ -18,7 +19,6 @@ import { isImageSet, requireEngine } from "../harness/runner/install.ts";
 import { isRegistryReachable } from "./build-imitations/registry.ts";
 import { engineStatus, PRIVATE_DOCKER_HOST, privateEngineVariables } from "./docker-engine/private.ts";
 import {
-  CI_DRILLS,
   imageNamesOf,
   onKubernetes,
   slicesFor,
@@ -224,7 +224,7 @@ function selectedSlices(slices: readonly Slice[], cases: readonly ListedCase[]):
 
 /** The fixed set of drills, and a drill on kind if its code has changed. */
 async function slicesForCi(slices: readonly Slice[], cases: readonly ListedCase[]): Promise<readonly Slice[]> {
-  const names = Object.values(CI_DRILLS);
+  const names = Object.values(STARTER_DRILLS);
 
   const table = readTable();
   const kindRuns = slices.flatMap(({ name, needs }) => (needs === "kind" ? (table.runs.get(name) ?? []) : []));

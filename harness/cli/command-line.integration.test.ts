@@ -187,6 +187,11 @@ test("merges shards, and is inconclusive if one is missing", async () => {
   expect(terminal().err()).toContain("more shards than selected drills (1)");
 });
 
+test.for([["itself"], ["HEALS"], ["itself", "heals"]])("lists the drills that contain the words %s", async (words) => {
+  expect(await drillbook("list", ...words)).toBe(0);
+  expect(terminal().out()).toMatch(/^DRILL .*\nheals-by-itself .*\n$/);
+});
+
 test("lists a scenario's load error, and runs the other drills", async () => {
   const dir = terminal().scenarios(["passes", "torn"]);
   writeFileSync(join(dir, "torn", "drill.ts"), "export default {");

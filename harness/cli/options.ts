@@ -8,6 +8,11 @@ import { SEED_COUNT } from "../runner/request.ts";
 
 export const DEFAULT_OUT = "reports";
 
+/** Headings in `--help`. Options that have no group of their own are listed first, under `COMMON_OPTIONS`. */
+const COMMON_OPTIONS = "Options:";
+export const DATA_OPTIONS = "Data and load:";
+export const ENVIRONMENT_OPTIONS = "Versions and machines:";
+
 /** The highest `--rate`. At more writes per second, the harness itself is the bottleneck. */
 const MAX_WRITES_PER_SECOND = 5000;
 
@@ -32,6 +37,14 @@ export function addRunOptions(command: Command): Command {
     )
     .option("--out <dir>", "directory to write logs and reports to", DEFAULT_OUT)
     .option(
+      "--reaction <duration>",
+      "how long you assume that your team takes to respond to the alert, e.g. 5m; reported separately from the measured time",
+      parseDuration,
+    );
+
+  command
+    .optionsGroup(DATA_OPTIONS)
+    .option(
       "--data <file>",
       "start the cluster from this etcd backup; to protect your data, reports then omit key names and command output",
     )
@@ -51,12 +64,10 @@ export function addRunOptions(command: Command): Command {
       "--rate <n>",
       "writes per second that the test clients send (default: set by the drill)",
       integerParser("a rate", 1, MAX_WRITES_PER_SECOND),
-    )
-    .option(
-      "--reaction <duration>",
-      "how long you assume that your team takes to respond to the alert, e.g. 5m; reported separately from the measured time",
-      parseDuration,
-    )
+    );
+
+  command
+    .optionsGroup(ENVIRONMENT_OPTIONS)
     .option(
       "--with <program=version>",
       "run against this version, e.g. etcd=3.5.21, and install it if needed. On MicroK8s, snap=FILE and base=FILE run the real snap (repeatable)",
@@ -69,7 +80,7 @@ export function addRunOptions(command: Command): Command {
       ).choices(["process", "docker"] satisfies SubstrateKind[]),
     );
 
-  return addImageOptions(command);
+  return addImageOptions(command).optionsGroup(COMMON_OPTIONS);
 }
 
 export function shardOption(): Option {

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import firstResults from "../../fixtures/accuracy/first-results.json" with { type: "json" };
 import laterResults from "../../fixtures/accuracy/later-results.json" with { type: "json" };
 import { RUNBOOKS, type CampaignRunbook } from "../../fixtures/accuracy/runbooks.ts";
-import { hasRightOutcome, type Explanation, type Score } from "../../fixtures/accuracy/score.ts";
+import { hasRightOutcome, type Score } from "../../fixtures/accuracy/score.ts";
 import { table } from "../generate-docs/reference.ts";
 
 export const PAGE_FILE: string = join(import.meta.dirname, "../../docs/reference/accuracy.md");
@@ -59,10 +59,9 @@ export function accuracyPage(scores: Scores): string {
     UNSEEN_MISTAKES,
     "### How we score a verdict",
     METHOD,
-    "### Runbooks with a mistake",
-    faultyTable(scores),
-    "### Correct runbooks",
-    soundTable(scores),
+    "### Misses",
+    "The current version misses the cause or the line of these mistakes:",
+    missesTable(scores),
   ];
 
   return `${blocks.join("\n\n")}\n`;
@@ -104,35 +103,19 @@ function share<Item>(items: readonly Item[], counts: (item: Item) => boolean): s
   return `${items.filter(counts).length} of ${items.length}`;
 }
 
-function faultyTable(scores: Scores): string {
-  const rows = FAULTY.map(({ defect, file, name }) => {
-    const score = scores.get(name);
+function missesTable(scores: Scores): string {
+  const rows = FAULTY.flatMap(({ defect, file, name }) => {
+    const explanation = scores.get(name)?.explanation;
+    if (explanation === undefined) return [];
+
+    const { cause, line, state = "" } = explanation;
+    if (cause === "named" && line === "right") return [];
+
     const link = defect?.incident === undefined ? "" : ` ([incident](${defect.incident}))`;
     const mistake = `${basename(file)}:${defect?.line} ${defect?.description}${link}`;
 
-    return [`\`${name}\``, mistake, outcomeCell(score), ...explanationCells(score?.explanation)];
+    return [[`\`${name}\``, mistake, state, cause, line]];
   });
 
-  return table(["Runbook", "Mistake", "Outcome", "State", "Cause", "Line", "Reported lines", "Fix"], rows);
-}
-
-function explanationCells(explanation: Explanation | undefined): readonly string[] {
-  if (explanation === undefined) return ["", "", "", "", ""];
-
-  const { blamed, cause, fix, line, state = "" } = explanation;
-  return [state, cause, line, blamed.join(", "), fix];
-}
-
-function soundTable(scores: Scores): string {
-  const rows = SOUND.map(({ file, name }) => [
-    `[\`${name}\`](../../fixtures/accuracy/project/${file})`,
-    outcomeCell(scores.get(name)),
-  ]);
-
-  return table(["Runbook", "Outcome"], rows);
-}
-
-function outcomeCell(score: Score | undefined): string {
-  if (score === undefined) return "not recorded";
-  return hasRightOutcome(score) ? score.outcome : `**${score.outcome}**`;
+  return table(["Runbook", "Mistake", "State", "Cause", "Line"], rows);
 }

@@ -23,7 +23,9 @@ async function helpOf(...command: readonly string[]): Promise<string> {
 }
 
 /** An option in `--help`, with all lines of its description. */
-const OPTION = /^ {2}--.*\n(?: {3,}.*\n)*/gm;
+const OPTION = /^ {2}--.*(?:\n {3,}.*)*\n?/gm;
+/** The heading of a group of options that has none left. */
+const EMPTY_GROUP = /^\S.*:\n(?:\n|$)/gm;
 /** Fewer options are easier to read in place than behind a link. */
 const MIN_SHARED_OPTIONS = 4;
 
@@ -43,6 +45,7 @@ function commandSection(name: string, help: string, runHelp: string): string {
   if (sharedOptions.length >= MIN_SHARED_OPTIONS) {
     const flags = sharedOptions.map((option) => `\`${unwrap(option).split(" ")[0]}\``);
     ownHelp = ownHelp.replaceAll(OPTION, (option) => (sharedOptions.includes(option) ? "" : option));
+    ownHelp = ownHelp.replaceAll(EMPTY_GROUP, "").trimEnd();
     links.push(`It also takes these options of [\`run\`](#run): ${flags.join(", ")}.`);
   }
 

@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
+import { STARTER_DRILLS } from "../../harness/runner/load/catalogue.ts";
 import { listScenariosIn } from "../../harness/runner/load/catalogue.ts";
 import { selectDrills } from "../../harness/runner/load/select-drills.ts";
 import { readScenarios } from "../../harness/runner/load/read-scenarios.ts";
 import { isInShard } from "../../harness/ledger/index.ts";
-import { CI_DRILLS, imageNamesOf, slicesFor, slicesOf, type Job } from "./slices.ts";
+import { imageNamesOf, slicesFor, slicesOf, type Job } from "./slices.ts";
 
 const drills = await readScenarios(listScenariosIn());
 const cases = drills.map(({ id, needs = [], packages = [], system = "" }) => ({
@@ -75,7 +76,7 @@ test("runs exactly the rows that are asked for, also from parts of slices", asyn
 });
 
 test("finds all of CI's drills, and needs no Docker for them", () => {
-  const drillIds = Object.values(CI_DRILLS);
+  const drillIds = Object.values(STARTER_DRILLS);
 
   expect(slicesFor(drillIds, slices, cases)).toMatchObject([
     { needs: "nothing", rows: expect.arrayContaining(drillIds) },

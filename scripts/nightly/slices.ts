@@ -30,15 +30,6 @@ export interface Slice {
 /** The cases that need no Docker are divided into this many slices, named 1 to 10. */
 const NUMBERED_SLICES = 10;
 
-/** CI runs these for every commit: one drill for each of the main disasters. */
-export const CI_DRILLS: Readonly<Record<string, string>> = {
-  "machines deleted": "etcd-all-machines-lost.forced-once",
-  "a member corrupted": "etcd-corrupt-member.damaged-wal",
-  "quorum lost": "etcd-quorum-loss",
-  "quota full": "etcd-quota-full.compacted",
-  "a stale node returns": "microk8s-stale-node.folder-emptied",
-};
-
 /** Cases that need no Docker, but also run there, to test that substrate. */
 const ALSO_IN_DOCKER = ["etcd-quorum-loss", "dqlite-leader-lost.killed"];
 

@@ -17,7 +17,10 @@ export function addListCommand(program: Command, { exitWith, overrides, terminal
     .command("list")
     .summary("list your drills")
     .description("Lists your drills with their last outcome and title. If you have none, lists the built-in ones.")
-    .argument("[drill...]", "drill names or patterns; use '*' to list all drills, including built-in ones and variants")
+    .argument(
+      "[drill...]",
+      "drill names, patterns, or words to search for, such as quota; use '*' to list all drills, including built-in ones and variants",
+    )
     .option("--out <dir>", "directory that contains earlier runs", "reports")
     .option("--json", "print full details as a JSON array; lists every drill unless you pass names", false)
     .action(async (selectors: string[], { json, out }: { out: string; json: boolean }) => {
@@ -33,22 +36,33 @@ export function addListCommand(program: Command, { exitWith, overrides, terminal
     });
 }
 
-function formatListing({ drills, omitted }: Listing, columns: number): string {
-  const table = formatTable(drills).map((line) => truncate(line, columns));
+function formatListing({ drills, omitted, starters }: Listing, columns: number): string {
+  const tables = starters === undefined ? [formatTable("DRILL", drills)] : formatOverview(drills, starters);
+  const fittedTables = tables.map((lines) => lines.map((line) => truncate(line, columns)).join("\n"));
   const loadErrors = drills.flatMap(({ loadError }) => loadError ?? []);
 
-  const paragraphs = [table.join("\n"), ...loadErrors.map(printableLines)];
+  const paragraphs = [...fittedTables, ...loadErrors.map(printableLines)];
   if (omitted !== undefined) paragraphs.push(`${HINT_BY_OMISSION[omitted]}: ${PROGRAM} list '*'`);
   return paragraphs.join("\n\n");
 }
 
-function formatTable(drills: readonly ListedDrill[]): readonly string[] {
+/** Returns a table of the drills to start with, and then one for each platform, beginning with the largest. */
+function formatOverview(drills: readonly ListedDrill[], starters: readonly ListedDrill[]): (readonly string[])[] {
+  const drillsByPlatform = Map.groupBy(drills, ({ system }) => system ?? "unknown");
+  const platformTables = [...drillsByPlatform]
+    .toSorted(([, first], [, second]) => second.length - first.length)
+    .map(([platform, group]) => formatTable(`PLATFORM ${platform}`, group));
+
+  return [formatTable("START WITH", starters), ...platformTables];
+}
+
+function formatTable(heading: string, drills: readonly ListedDrill[]): readonly string[] {
   const rows = drills.map((drill) => ({
     name: printable(drill.drillId),
     lastRun: printable(lastOutcomeText(drill)),
     title: printable(drill.title ?? "BROKEN: see below"),
   }));
-  rows.unshift({ name: "DRILL", lastRun: "LAST RUN", title: "TITLE" });
+  rows.unshift({ name: heading, lastRun: "LAST RUN", title: "TITLE" });
 
   const hasRuns = drills.some(({ lastOutcome }) => lastOutcome !== null);
   const nameWidth = Math.max(...rows.map(({ name }) => name.length));

@@ -14,7 +14,16 @@ import {
 import { EXIT_CODES_HELP, type CommandContext } from "../command.ts";
 import { confirmAt } from "../confirm.ts";
 import { watchInterrupts } from "../interrupts.ts";
-import { addRunOptions, integerParser, MAX_REPEATS, parseVersion, resumeOption, shardOption } from "../options.ts";
+import {
+  addRunOptions,
+  DATA_OPTIONS,
+  ENVIRONMENT_OPTIONS,
+  integerParser,
+  MAX_REPEATS,
+  parseVersion,
+  resumeOption,
+  shardOption,
+} from "../options.ts";
 
 /** The highest `--jobs`. It only catches typos: a computer runs out of memory long before this many drills. */
 const MAX_JOBS = 64;
@@ -34,63 +43,6 @@ export function addRunCommand(program: Command, { exitWith, overrides, terminal 
     )
     .argument("[drill...]", "names, patterns such as 'etcd-*', or the path of a drill.ts")
     .option("--runbook <file>", "follow your own runbook, or its NAME.plan.yaml, instead of the drill's")
-    .option(
-      "--load <file>",
-      "run this k6 script during the drill; the drill fails if the script's thresholds are not met after the recovery",
-    )
-    .addOption(
-      new Option(
-        "--controls [name]",
-        "also run control experiments, which test the drill itself. For example, no-recovery skips the runbook to confirm that the cluster stays broken without it. Pass a name to run only that experiment",
-      ).choices(CONTROLS),
-    )
-    .addOption(
-      new Option(
-        "--repeat <n>",
-        "run each drill n times with consecutive seeds, starting at --seed; 59 runs or more give an upper bound for the p95 recovery time",
-      )
-        .argParser(integerParser("a number of runs", 2, MAX_REPEATS))
-        .conflicts("keep"),
-    )
-    .addOption(
-      new Option(
-        "--retries <n>",
-        "retry up to n times with the same seed if the run lacked evidence, as on a busy host, or Drillbook itself failed. Failed runs, runs of --repeat, and drills with external network access (allowOutside) are never retried (default: 0)",
-      )
-        .argParser(integerParser("a number of retries", 0, MAX_RETRIES))
-        .conflicts(["debug", "keep"]),
-    )
-    .option("--member <name>", 'for a fault with targets: "one", break this member (default: chosen by the seed)')
-    .addOption(
-      new Option("--each-member", 'for a fault with targets: "one", run the drill once for each member').conflicts([
-        "debug",
-        "keep",
-        "member",
-      ]),
-    )
-    .option("--allow-skips", "allow drills that this host cannot run to be skipped, instead of exiting with code 4")
-    .option(
-      "--upgrade",
-      "install the next minor version of etcd, to check that the recovered cluster can be upgraded. Without this flag, the check runs only if that version is already installed",
-      false,
-    )
-    .addOption(
-      new Option("--matrix <program=versions>", "run each drill against each version, e.g. etcd=3.5.21,3.6.14,3.7.3")
-        .argParser(parseVersionMatrix)
-        .conflicts("keep"),
-    )
-    .option(
-      "--jobs <n>",
-      "run n drills in parallel; if the host has too few CPUs for them, results may be inconclusive (default: 1)",
-      integerParser("a number of drills", 1, MAX_JOBS),
-    )
-    .addOption(shardOption())
-    .addOption(resumeOption().conflicts("keep"))
-    .option(
-      "--reporter <module>",
-      "load a custom reporter from this module's default export (repeatable)",
-      (path: string, earlierPaths?: string[]) => [...(earlierPaths ?? []), path],
-    )
     .addOption(
       new Option(
         "--debug",
@@ -103,6 +55,67 @@ export function addRunCommand(program: Command, { exitWith, overrides, terminal 
       "--json",
       "print result.json to stdout (suite.json for several runs, nothing if no run started), and all other output to stderr",
       false,
+    )
+    .optionsGroup(DATA_OPTIONS)
+    .option(
+      "--load <file>",
+      "run this k6 script during the drill; the drill fails if the script's thresholds are not met after the recovery",
+    )
+    .optionsGroup(ENVIRONMENT_OPTIONS)
+    .addOption(
+      new Option("--matrix <program=versions>", "run each drill against each version, e.g. etcd=3.5.21,3.6.14,3.7.3")
+        .argParser(parseVersionMatrix)
+        .conflicts("keep"),
+    )
+    .option(
+      "--upgrade",
+      "install the next minor version of etcd, to check that the recovered cluster can be upgraded. Without this flag, the check runs only if that version is already installed",
+      false,
+    )
+    .optionsGroup("More thorough drills:")
+    .addOption(
+      new Option(
+        "--repeat <n>",
+        "run each drill n times with consecutive seeds, starting at --seed; 59 runs or more give an upper bound for the p95 recovery time",
+      )
+        .argParser(integerParser("a number of runs", 2, MAX_REPEATS))
+        .conflicts("keep"),
+    )
+    .option("--member <name>", 'for a fault with targets: "one", break this member (default: chosen by the seed)')
+    .addOption(
+      new Option("--each-member", 'for a fault with targets: "one", run the drill once for each member').conflicts([
+        "debug",
+        "keep",
+        "member",
+      ]),
+    )
+    .addOption(
+      new Option(
+        "--controls [name]",
+        "also run control experiments, which test the drill itself. For example, no-recovery skips the runbook to confirm that the cluster stays broken without it. Pass a name to run only that experiment",
+      ).choices(CONTROLS),
+    )
+    .optionsGroup("Running in CI:")
+    .option(
+      "--jobs <n>",
+      "run n drills in parallel; if the host has too few CPUs for them, results may be inconclusive (default: 1)",
+      integerParser("a number of drills", 1, MAX_JOBS),
+    )
+    .addOption(shardOption())
+    .addOption(resumeOption().conflicts("keep"))
+    .addOption(
+      new Option(
+        "--retries <n>",
+        "retry up to n times with the same seed if the run lacked evidence, as on a busy host, or Drillbook itself failed. Failed runs, runs of --repeat, and drills with external network access (allowOutside) are never retried (default: 0)",
+      )
+        .argParser(integerParser("a number of retries", 0, MAX_RETRIES))
+        .conflicts(["debug", "keep"]),
+    )
+    .option("--allow-skips", "allow drills that this host cannot run to be skipped, instead of exiting with code 4")
+    .option(
+      "--reporter <module>",
+      "load a custom reporter from this module's default export (repeatable)",
+      (path: string, earlierPaths?: string[]) => [...(earlierPaths ?? []), path],
     )
     .addHelpText("after", EXIT_CODES_HELP)
     .action(async (selectors: string[], flags: RunFlags) => {

@@ -21,6 +21,15 @@ export interface CatalogueEntry {
 /** The folder of the built-in drills. It is next to harness/, both in a clone and in the compiled package. */
 export const SCENARIOS_DIR: string = fileURLToPath(new URL("../../../scenarios", import.meta.url));
 
+/** A good recovery from each of the main disasters. `list` suggests these drills, and CI runs them for every commit. */
+export const STARTER_DRILLS: Readonly<Record<string, string>> = {
+  "machines deleted": "etcd-all-machines-lost.forced-once",
+  "a member corrupted": "etcd-corrupt-member.damaged-wal",
+  "quorum lost": "etcd-quorum-loss",
+  "quota full": "etcd-quota-full.compacted",
+  "a stale node returns": "microk8s-stale-node.folder-emptied",
+};
+
 /** The name of the file that defines a drill: drill.ts in a clone, drill.js in the compiled package. */
 export const DRILL_MODULE_NAMES: readonly string[] = ["drill.ts", "drill.js"];
 

@@ -1,7 +1,7 @@
 /** `list`: the drills with their last outcome and title. */
 import { relative, resolve } from "node:path";
 import type { RunRecord } from "../../analysis/judge/index.ts";
-import { availableDrills, SCENARIOS_DIR, scenarioOf } from "./catalogue.ts";
+import { availableDrills, NAME, SCENARIOS_DIR, scenarioOf, STARTER_DRILLS, type CatalogueEntry } from "./catalogue.ts";
 import { pastRuns } from "../results/past-runs.ts";
 import { readScenarios, type DrillSummary } from "./read-scenarios.ts";
 import { selectDrills } from "./select-drills.ts";
@@ -37,9 +37,14 @@ export interface Listing {
   readonly drills: readonly ListedDrill[];
   /** What the pattern `*` would add. */
   readonly omitted?: "cases" | "built-in";
+  /** The built-in drills to try first. Only the overview of the built-in drills has them. */
+  readonly starters?: readonly ListedDrill[];
 }
 
-/** Lists the selected drills; by default the project's own or, without any, one for each built-in folder. */
+/**
+ * Lists the drills that the selectors name or, failing that, describe. By default, lists the project's own drills or,
+ * without any, one for each built-in folder.
+ */
 export async function listDrills(
   selectors: readonly string[],
   { all, cwd, out, scenariosDir }: ListOptions,
@@ -51,13 +56,35 @@ export async function listDrills(
     drills.map((drill) => toListedDrill(drill, runs, cwd));
 
   if (selectors.length > 0) {
+    const found = await searchDrills(selectors, known);
+    if (found.length > 0) return { drills: describe(found) };
+
     const selected = await selectDrills(selectors, { known, cwd, expandCases: true, loadDrills: readScenarios });
     return { drills: describe(selected) };
   }
 
   if (all || own.length === known.length) return { drills: describe(await readScenarios(known)) };
   if (own.length > 0) return { drills: describe(await readScenarios(own)), omitted: "built-in" };
-  return { drills: foldCases(describe(await readScenarios(known))), omitted: "cases" };
+
+  const builtIns = describe(await readScenarios(known));
+  const starters = builtIns.filter(({ drillId }) => Object.values(STARTER_DRILLS).includes(drillId));
+  return { drills: foldCases(builtIns), omitted: "cases", starters };
+}
+
+/** Finds the drills whose name or title contains every word. Returns none if a selector is a name, pattern or path. */
+async function searchDrills(
+  selectors: readonly string[],
+  known: readonly CatalogueEntry[],
+): Promise<readonly DrillSummary[]> {
+  const words = selectors.flatMap((selector) => selector.toLowerCase().split(" "));
+  const isSearchWord = (word: string): boolean => NAME.test(word) && !known.some(({ id }) => id === word);
+  if (!words.every(isSearchWord)) return [];
+
+  const drills = await readScenarios(known);
+  return drills.filter(({ id, title = "" }) => {
+    const text = `${id} ${title}`.toLowerCase();
+    return words.every((word) => text.includes(word));
+  });
 }
 
 /** One row for each folder, with the title of its first case. */

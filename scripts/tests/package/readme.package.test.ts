@@ -12,6 +12,7 @@ import {
   sampleLinesOf,
   shell,
 } from "../../../fixtures/live/user-project.ts";
+import { STARTER_DRILLS } from "../../../harness/runner/load/catalogue.ts";
 import { PUBLIC_MODULES } from "../../build/public-modules.ts";
 import { GENERATED_PAGES } from "../../generate-docs.ts";
 import { deadLinks } from "../../generate-docs/links.ts";
@@ -36,6 +37,12 @@ test("uses only the tested commands of CI and the tutorial in the README", () =>
 
   expect(commands).toEqual(["npm start", "npm test", initWithoutFlags, run]);
   expect(untested).toEqual([]);
+});
+
+test("gives a command in the README for each drill that CI runs, and for no other", () => {
+  const commands = readFileSync(join(ROOT, "README.md"), "utf8").matchAll(/`npm run drill -- run (\S+)`/g);
+
+  expect([...commands].map(([, drillId]) => drillId)).toEqual(Object.values(STARTER_DRILLS));
 });
 
 test("has no dead links in the package", () => {
