@@ -1,6 +1,7 @@
 /**
- * `npm run nightly` runs every case with a new seed, and the slow tests, the stalest slice first. It updates
- * nightly/last-runs.json after each job. `npm run test:drills` runs a fixed set of drills, for CI.
+ * `npm run nightly` runs one case of each scenario with a new seed, and the slow tests, the stalest slice first. For a
+ * release candidate, it runs every case. It updates nightly/last-runs.json after each job. `npm run test:drills` runs a
+ * fixed set of drills and slow tests, for CI.
  *
  * Both test a copy of HEAD, so that you can edit meanwhile. The drills run from the packed package, as they do for users.
  * The exit codes are those of `drillbook run`.
@@ -21,6 +22,7 @@ import { engineStatus, PRIVATE_DOCKER_HOST, privateEngineVariables } from "./doc
 import {
   imageNamesOf,
   onKubernetes,
+  rowsOfNight,
   slicesFor,
   slicesOf,
   type Job,
@@ -32,16 +34,16 @@ import { exitCodeOfNight, resultOfDrill, tallyOf, withResult, type Result } from
 import { parseScriptOptions } from "./script-options.ts";
 
 const USAGE = `Usage: npm run nightly -- [--only '3,deckhouse-*'] [--slices N] [--seed N] [--kubernetes VERSION] [--candidate COMMIT] [--allow-skips] [--list [--json]]
-  --only         names or patterns of slices and cases
+  --only         names or patterns of slices and cases; '**' is all (default: today's case of each scenario, and the tests)
   --slices       stop after this many
   --seed         repeat a run (default: a new seed for each slice)
   --kubernetes   run the cases on kind with this version
-  --candidate    test this release candidate instead of HEAD, and leave out what has run on it
+  --candidate    run every case on this release candidate, and leave out what has run on it
   --allow-skips  do not exit with 4 for what this computer cannot run
   --list         print the slices, the stalest first
   --json         list only their names, as one line of JSON`;
 
-const DEFAULTS = { only: "**", slices: "", seed: "", kubernetes: "", candidate: "" };
+const DEFAULTS = { only: "", slices: "", seed: "", kubernetes: "", candidate: "" };
 const options = parseScriptOptions(USAGE, DEFAULTS, ["allow-skips", "list", "json", "ci"]);
 if (!/^\d*$/.test(options.slices + options.seed)) exitWithUsage("--slices and --seed take a number.");
 
@@ -199,21 +201,31 @@ async function installCommit(): Promise<void> {
   await execa("npm", ["install", "--silent", "--offline", "--prefix", ".", `./${tarball}`], { cwd: project });
 }
 
-function selectedSlices(slices: readonly Slice[], cases: readonly ListedCase[]): readonly Slice[] {
+/** Returns the rows that the options ask for. Prints an error and returns undefined if `--only` has an unknown name. */
+function requestedRows(slices: readonly Slice[], cases: readonly ListedCase[]): readonly string[] | undefined {
+  if (options.only === "") {
+    return testsCandidate ? slices.flatMap(({ rows }) => rows) : rowsOfNight(slices, cases, new Date());
+  }
+
   const patterns = options.only.split(",");
   const names = [...new Set(slices.flatMap(({ name, rows }) => [name, ...rows]))];
 
   const unmatched = patterns.find((pattern) => !names.some((name) => picomatch.isMatch(name, pattern)));
   if (unmatched !== undefined) {
     console.error(`--only: ${unknownName("slice", unmatched, names)}`);
-    return [];
+    return undefined;
   }
 
   const isNamed = picomatch(patterns);
-  const namedRows = slices.flatMap(({ name, rows }) => rows.filter((row) => isNamed(name) || isNamed(row)));
+  return slices.flatMap(({ name, rows }) => rows.filter((row) => isNamed(name) || isNamed(row)));
+}
+
+function selectedSlices(slices: readonly Slice[], cases: readonly ListedCase[]): readonly Slice[] {
+  const rows = requestedRows(slices, cases);
+  if (rows === undefined) return [];
 
   const done = testsCandidate ? readTable().candidate?.outcomes : undefined;
-  const openRows = namedRows.filter((row) => done?.has(row) !== true);
+  const openRows = rows.filter((row) => done?.has(row) !== true);
   if (openRows.length === 0) console.error(`All of these have run on the candidate. See ${TABLE_FILE}.`);
 
   const selected = slicesFor(openRows, slices, cases);

@@ -6,6 +6,7 @@ import { EXIT_CODES_HELP, type CommandContext, type TestOverrides } from "./comm
 import { addCaptureCommand } from "./commands/capture.ts";
 import { addCleanCommand } from "./commands/clean.ts";
 import { addCompareCommand } from "./commands/compare.ts";
+import { addCompleteCommand } from "./commands/complete.ts";
 import { addDoctorCommand } from "./commands/doctor.ts";
 import { addHistoryCommand } from "./commands/history.ts";
 import { addInitCommand } from "./commands/init.ts";
@@ -38,6 +39,7 @@ const COMMANDS = [
   addDoctorCommand,
   addInstallCommand,
   addCleanCommand,
+  addCompleteCommand,
 ];
 
 const EXAMPLES_HELP = `

@@ -1,10 +1,9 @@
 import { expect, test } from "vitest";
-import { STARTER_DRILLS } from "../../harness/runner/load/catalogue.ts";
-import { listScenariosIn } from "../../harness/runner/load/catalogue.ts";
+import { listScenariosIn, scenarioOf, STARTER_DRILLS } from "../../harness/runner/load/catalogue.ts";
 import { selectDrills } from "../../harness/runner/load/select-drills.ts";
 import { readScenarios } from "../../harness/runner/load/read-scenarios.ts";
 import { isInShard } from "../../harness/ledger/index.ts";
-import { imageNamesOf, slicesFor, slicesOf, type Job } from "./slices.ts";
+import { imageNamesOf, rowsOfNight, slicesFor, slicesOf, type Job } from "./slices.ts";
 
 const drills = await readScenarios(listScenariosIn());
 const cases = drills.map(({ id, needs = [], packages = [], system = "" }) => ({
@@ -75,11 +74,43 @@ test("runs exactly the rows that are asked for, also from parts of slices", asyn
   expect(selected.map(({ name }) => name)).toContain("3");
 });
 
-test("finds all of CI's drills, and needs no Docker for them", () => {
-  const drillIds = Object.values(STARTER_DRILLS);
+const drillIds = cases.map(({ drillId }) => drillId);
 
-  expect(slicesFor(drillIds, slices, cases)).toMatchObject([
-    { needs: "nothing", rows: expect.arrayContaining(drillIds) },
+/** The rows of the night of this day in January 2027. */
+const rowsOfDay = (day: number): readonly string[] => rowsOfNight(slices, cases, new Date(Date.UTC(2027, 0, day)));
+
+test("runs one case of each scenario and every test file in a night", () => {
+  const rows = rowsOfDay(5);
+
+  const scenarios = rows.filter((row) => drillIds.includes(row)).map(scenarioOf);
+  expect(scenarios.toSorted()).toEqual([...new Set(drillIds.map(scenarioOf))].toSorted());
+  expect(rows).toEqual(expect.arrayContaining(["one.slow.test.ts", "etcd-quorum-loss@docker"]));
+});
+
+test("runs every case within as many nights as the largest scenario has cases", () => {
+  const caseCounts = [...Map.groupBy(drillIds, scenarioOf).values()].map((ids) => ids.length);
+
+  const nights = Array.from({ length: Math.max(...caseCounts) }, (_, index) => rowsOfDay(index + 1));
+
+  expect(nights.flat()).toEqual(expect.arrayContaining(drillIds));
+});
+
+test("divides a night into slices that are no larger than the numbered ones", async () => {
+  const rows = rowsOfDay(5);
+  const largestSize = Math.max(...slices.map((slice) => slice.rows.length));
+
+  const selected = slicesFor(rows, slices, cases);
+  const run = await Promise.all(selected.flatMap(({ jobs }) => jobs).map(casesRunBy));
+
+  expect(run.flat().toSorted()).toEqual(rows.toSorted());
+  expect(selected.filter((slice) => slice.rows.length > largestSize)).toEqual([]);
+});
+
+test("finds all of CI's drills, and needs no Docker for them", () => {
+  const starters = Object.values(STARTER_DRILLS);
+
+  expect(slicesFor(starters, slices, cases)).toMatchObject([
+    { needs: "nothing", rows: expect.arrayContaining(starters) },
   ]);
 });
 

@@ -1,5 +1,6 @@
 /** Divides every case and every slow test into the slices of the nightly run. */
 import { isInShard } from "../../harness/ledger/index.ts";
+import { scenarioOf } from "../../harness/runner/load/catalogue.ts";
 import { DOCKER_ONLY } from "../../harness/sandbox/machine/index.ts";
 
 /** A drill, as `drillbook list --json` prints it. */
@@ -30,6 +31,11 @@ export interface Slice {
 /** The cases that need no Docker are divided into this many slices, named 1 to 10. */
 const NUMBERED_SLICES = 10;
 
+/** Keeps a slice that is made of selected cases well within the hour that a job has on GitHub. */
+const CASES_PER_NEW_SLICE = 8;
+
+const DAY_MS = 24 * 60 * 60 * 1000;
+
 /** Cases that need no Docker, but also run there, to test that substrate. */
 const ALSO_IN_DOCKER = ["etcd-quorum-loss", "dqlite-leader-lost.killed"];
 
@@ -59,16 +65,30 @@ export function slicesOf(cases: readonly ListedCase[], testFiles: (project: stri
   return [...numbered, sizeSlice(ALSO_AT_SIZE), ...alsoInDocker, ...inImage, ...onlyInDocker, ...tests];
 }
 
-/** The slices that run exactly these rows. Cases from parts of numbered slices get one slice of their own. */
+/**
+ * Returns the rows that the night of `date` runs: one case of each scenario, and every row that is not a case, such as
+ * a test file. A scenario with three cases runs each of them every third night.
+ */
+export function rowsOfNight(slices: readonly Slice[], cases: readonly ListedCase[], date: Date): string[] {
+  const day = Math.floor(date.getTime() / DAY_MS);
+
+  const drillIds = cases.map(({ drillId }) => drillId);
+  const idsByScenario = [...Map.groupBy(drillIds, scenarioOf).values()];
+  const idsOfOtherNights = idsByScenario.flatMap((ids) => ids.toSpliced(day % ids.length, 1));
+
+  return slices.flatMap(({ rows }) => rows).filter((row) => !idsOfOtherNights.includes(row));
+}
+
+/** The slices that run exactly these rows. Cases from parts of numbered slices get new slices, named by their cases. */
 export function slicesFor(rows: readonly string[], slices: readonly Slice[], cases: readonly ListedCase[]): Slice[] {
   const whole = slices.filter((slice) => slice.rows.every((row) => rows.includes(row)));
   const covered = new Set(whole.flatMap((slice) => slice.rows));
 
   const rest = cases.filter(({ drillId }) => rows.includes(drillId) && !covered.has(drillId));
-  if (rest.length === 0) return whole;
+  const shardCount = Math.ceil(rest.length / CASES_PER_NEW_SLICE);
+  const shards = Array.from({ length: shardCount }, (_, index) => shardSlice(rest, index + 1, shardCount));
 
-  const name = rest.map(({ drillId }) => drillId).join(",");
-  return [{ ...shardSlice(rest, 1, 1), name }, ...whole];
+  return [...shards.map((shard) => ({ ...shard, name: shard.rows.join(",") })), ...whole];
 }
 
 /** Runs a slice's drills on kind with this version. Other slices stay as they are. */
