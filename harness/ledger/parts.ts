@@ -60,7 +60,7 @@ export const KUBERNETES_CHECK_IDS = [...KUBEADM_CHECK_IDS, "controllers-act"] as
 export type KubernetesCheckId = (typeof KUBERNETES_CHECK_IDS)[number];
 
 /** The checks that can fail while a pod, such as CoreDNS or a webhook, is stranded on a lost node. */
-export const CHECKS_NEEDING_PODS: ReadonlySet<KubernetesCheckId> = new Set(["new-pods-run", "services-routed"]);
+export const CHECKS_NEEDING_PODS: ReadonlySet<string> = new Set<KubernetesCheckId>(["new-pods-run", "services-routed"]);
 
 export const stateHash = z.strictObject({
   revision: decimal,

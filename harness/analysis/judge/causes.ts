@@ -37,7 +37,7 @@ export function explainFailure(
       summary,
       places: locations,
       action,
-      fix: fix?.replace("{line}", describeLines(locations)) ?? null,
+      fix: fix?.replace("{line}", describeLines(ledger, locations)) ?? null,
       ...(background !== undefined && { background }),
       ...(isSideEffect && { isSideEffect }),
       ...(allowedBy && { allowedBy }),
@@ -115,8 +115,10 @@ function lastingSideEffectsOf(evidence: Evidence): readonly Difference[] {
 }
 
 /** It says "the command", since a fix that goes right after a continued line would end up inside that command. */
-function describeLines(locations: readonly SourceLocation[]): string {
-  const lines = locations.map(({ calledAt, line }) => `line ${calledAt ?? line}`);
+function describeLines({ header }: Ledger, locations: readonly SourceLocation[]): string {
+  const lines = locations.map(({ calledAt, file, line }) =>
+    file === header.runbook?.file ? `line ${calledAt ?? line}` : `${file}:${calledAt ?? line}`,
+  );
   return lines.length === 0 ? "that step" : `the command at ${listOf(lines)}`;
 }
 

@@ -27,6 +27,13 @@ test.for([
   expect(measure(requests(pattern).toReversed())?.application).toEqual(downtime);
 });
 
+test("ends an outage at the first answer, and not when its request was sent", () => {
+  const slow = { kind: "application-probe", sentAtMs: 2000, atMs: 3900, ok: true } as const;
+  const quick = { ...slow, sentAtMs: 3000, atMs: 3200 };
+
+  expect(measure(requests("+-"), [slow, quick])?.application.totalMs).toBe(2200);
+});
+
 test("counts the control plane as down only while no API server takes writes", () => {
   const downtime = measure(requests("+++++"), writes("a", "+----"), writes("b", "++-++"));
 

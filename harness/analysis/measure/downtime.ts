@@ -14,7 +14,7 @@ import { loopLag } from "./blind-spots.ts";
 export const APPLICATION_PROBE: ProbeSchedule = { periodMs: 500, timeoutMs: 2000 };
 
 export const DOWNTIME = z.strictObject({
-  /** The sum of all outages, each from the first request that failed to the next that was served. */
+  /** The sum of all outages, each from when the first failed request was sent until a request was served again. */
   totalMs: z.number(),
   /** True if it was still down when the checks ended. */
   isOngoing: z.boolean(),
@@ -30,7 +30,7 @@ export const DOWNTIMES = z.strictObject({
   hasNewCa: z.exactOptional(z.literal(true)),
 });
 
-type Probe = Pick<ServiceProbeEntry, "ok" | "sentAtMs"> & { readonly node?: string };
+type Probe = Pick<ServiceProbeEntry, "atMs" | "ok" | "sentAtMs"> & { readonly node?: string };
 
 /** Both cover the time in which the application was asked. Undefined if it never was. */
 export function measureDowntime(ledger: Ledger): Infer<typeof DOWNTIMES> | undefined {
@@ -76,7 +76,7 @@ export function applicationWritesOf(ledger: Ledger): readonly Probe[] {
 }
 
 /** The requests as they were sent, except failures that a stall of the harness could explain. */
-function withoutStalls(requests: readonly (Probe & { readonly atMs: number })[], ledger: Ledger): readonly Probe[] {
+function withoutStalls(requests: readonly Probe[], ledger: Ledger): readonly Probe[] {
   const stalls = entriesOf(ledger, "loop-lag").filter(({ maxLagMs }) => maxLagMs > APPLICATION_PROBE.timeoutMs / 2);
 
   return requests
@@ -96,14 +96,22 @@ export function downtimeOf(probes: readonly Probe[]): Downtime {
   let totalMs = 0;
   let isDown = false;
 
-  for (const { node, ok, sentAtMs } of probes) {
-    if (isDown) totalMs += sentAtMs - previousMs;
+  for (const [index, { node, ok, sentAtMs }] of probes.entries()) {
+    // A request can wait in an outage, so only its answer shows that the outage is over.
+    const timeMs = isDown && ok === true ? firstServedAtMs(probes.slice(index)) : sentAtMs;
+    const elapsedMs = Math.max(0, timeMs - previousMs);
+    if (isDown) totalMs += elapsedMs;
 
     if (ok === true) servingNodes.add(node);
     else servingNodes.delete(node);
     isDown = servingNodes.size === 0;
-    previousMs = sentAtMs;
+    previousMs += elapsedMs;
   }
 
   return { totalMs: Math.round(totalMs), isOngoing: isDown };
+}
+
+function firstServedAtMs(probes: readonly Probe[]): number {
+  const served = probes.filter(({ ok }) => ok === true);
+  return served.reduce((earliestMs, { atMs }) => Math.min(earliestMs, atMs), Infinity);
 }

@@ -51,6 +51,28 @@ test("names the pods that were on a lost node during a recovery that passed", ()
   expect(verdict).toMatch(/^PASSED[^]*the unreachable node n2 still had kube-system\/coredns-x\. .*delete its Node/);
 });
 
+test.for([
+  { node: "n2", targets: ["n2"], advises: true },
+  { node: "n2", targets: ["n1"], advises: false },
+])("advises deleting the Node $node after a fault on $targets: $advises", ({ advises, node, targets }) => {
+  const pods = [{ name: "kube-system/coredns-x", node, isEvictionDue: true }];
+  const failing = mapEntries(MUTANTS["services-routed"].plant(baselineLedger("services-routed")), "fault", (fault) => ({
+    ...fault,
+    targets,
+  }));
+
+  const verdict = verdictOf(withEntries(failing, [{ kind: "stranded-pods", atMs: AT.readBack, pods }]));
+
+  expect(verdict).toContain("Kubernetes evicts such pods");
+  expect(verdict.includes("delete its Node")).toBe(advises);
+});
+
+test("names the timeout that ended the wait for Kubernetes before the RTO", () => {
+  const ledger = MUTANTS["services-routed"].plant(baselineLedger("services-routed"));
+
+  expect(verdictOf(ledger)).toContain("settings.kubernetesWithinMs");
+});
+
 describe.for(["unknown-authority", "unauthenticated"])("an API whose probes fail with %s", (reason) => {
   /** When this run was recorded, all failed handshakes had one reason. */
   async function readLedger(): Promise<Ledger> {

@@ -4,6 +4,8 @@ import type { DrillResult } from "../judge/index.ts";
 import { entriesOf, listHosts, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { describeLowTerm } from "./term-rollback.ts";
 
+const LATER_EFFECTS = "Effects that would appear only after the drill were not tested.";
+
 export function limitsOfPass(ledger: Ledger, result: DrillResult): string[] {
   const { control, environment, outcome, runbook } = result;
   if (outcome !== "passed" || control !== "none" || runbook === null) return [];
@@ -57,7 +59,7 @@ function newTimersNote(ledger: Ledger): string[] {
       entriesOf(ledger, "machine-state").flatMap((state) => (state.when === when ? (state.activeTimers ?? []) : [])),
     );
   const added = [...timersOf("after").difference(timersOf("before"))];
-  return added.length === 0 ? [] : [`The runbook started ${listOf(added)}; any later effects were not tested.`];
+  return added.length === 0 ? [] : [`The runbook started ${listOf(added)}. ${LATER_EFFECTS}`];
 }
 
 /** A unit, a cron job or a login rule may act long after the drill. */
@@ -66,7 +68,7 @@ function changedFilesNote(ledger: Ledger): string[] {
   const paths = after.flatMap(({ checksums = {} }) =>
     Object.keys(checksums).filter((path) => before.every((old) => old.checksums?.[path] !== checksums[path])),
   );
-  return paths.length === 0 ? [] : [`The runbook wrote ${listOf(paths)}; any later effects were not tested.`];
+  return paths.length === 0 ? [] : [`The runbook wrote ${listOf(paths)}. ${LATER_EFFECTS}`];
 }
 
 /** A command that singles out a member by name may work only because the seed let the fault hit the right ones. */

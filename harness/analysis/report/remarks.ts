@@ -1,8 +1,8 @@
 /** The caveats that follow a report's summary. */
 import { hasCompleteChangeLog, stepsAt, stepsToBlame } from "../changes/index.ts";
-import { docsPath, formatProbed, unique } from "../../core/index.ts";
+import { docsPath, formatLimit, formatProbed, unique } from "../../core/index.ts";
 import { figuresOf, type DrillResult } from "../judge/index.ts";
-import { entriesOf, hasSucceeded, type ControlKind, type Ledger } from "../../ledger/index.ts";
+import { CHECKS_NEEDING_PODS, entriesOf, hasSucceeded, type ControlKind, type Ledger } from "../../ledger/index.ts";
 import { lastChangeOf, recoveredAtMsOf } from "../measure/index.ts";
 import { gapNote } from "./changes.ts";
 import { toSentence } from "./format.ts";
@@ -12,7 +12,7 @@ export function remarksOf(ledger: Ledger, result: DrillResult): readonly string[
   const remarks = [
     controlNote(result),
     correctedNote(result),
-    graceNote(ledger, result) ?? hopelessWaitNote(ledger) ?? timeoutNote(result),
+    graceNote(ledger, result) ?? hopelessWaitNote(ledger) ?? timeoutNote(ledger, result),
     gapNote(result),
   ];
   return remarks.filter((remark) => remark !== null);
@@ -65,15 +65,23 @@ function hopelessWaitNote(ledger: Ledger): string | null {
 }
 
 /** Explains a row such as "not recovered after 20 s (RTO 5m)". */
-function timeoutNote(result: DrillResult): string | null {
+function timeoutNote({ header }: Ledger, result: DrillResult): string | null {
   const { objectives, recovery } = figuresOf(result);
-  const isUnhealthy = result.findings.some(({ checkId, outcome }) => checkId === "converged" && outcome === "failed");
-  if (!isUnhealthy || recovery.state !== "not recovered" || recovery.healthy !== undefined) return null;
+  if (recovery.state !== "not recovered") return null;
 
   const hasEndedBeforeRto = recovery.observedMs < (objectives.rto?.limit ?? 0);
   if (!hasEndedBeforeRto) return null;
 
-  return "Drillbook's wait for a healthy cluster has its own timeout, so it can end before the RTO.";
+  const hasFailed = (id: string): boolean =>
+    result.findings.some(({ checkId, outcome }) => checkId === id && outcome === "failed");
+  if (hasFailed("converged") && recovery.healthy === undefined) {
+    return "Drillbook's wait for a healthy cluster has its own timeout, so it can end before the RTO.";
+  }
+
+  const podCheck = header.spec.checks.find(({ id }) => hasFailed(id) && CHECKS_NEEDING_PODS.has(id));
+  if (podCheck === undefined || !("withinMs" in podCheck)) return null;
+
+  return `Drillbook stopped waiting for Kubernetes before the RTO, because its timeout is ${formatLimit(podCheck.withinMs)} (settings.kubernetesWithinMs).`;
 }
 
 /** The failure that the drill declares, and how the run differs from it. */

@@ -38,6 +38,14 @@ test("shows the result of a pass, and its limits in labelled rows", async () => 
   `);
 });
 
+test("names the file in a help if the command is not in the runbook itself", async () => {
+  const ledger = mapEntries(await readRecording("drop-in-not-loaded"), "step", (step) =>
+    step.line === 10 ? { ...step, file: "lib.sh" } : step,
+  );
+
+  expect(verdictOf(judge(ledger), PLAIN, ledger)).toContain("help: After the command at lib.sh:10, run");
+});
+
 test("shows the cause and the stop in one code frame, with one help and the command to debug", async () => {
   expect(await recordedVerdict("drop-in-not-loaded")).toMatchInlineSnapshot(`
     "FAILED  restore: systemd started etcd on n2 with its old settings; the runbook stopped at line 11

@@ -207,7 +207,7 @@ function refuseContradictions(definition: DrillDefinition, fault: Fault): void {
   const allowsNoLoss = millisecondsOf(objectives?.rpo ?? "0s") === 0;
   if (backup !== undefined && recoveryPoint === undefined && allowsNoLoss) {
     throw badInput(
-      'defineDrill: objectives.rpo: restoring a backup loses all later writes, so the RPO must be above zero. For example, use "1h".',
+      'defineDrill: objectives.rpo: a restore may lose the writes after the backup, so the RPO must be above zero. For example, use "1h". If your recovery must keep them, give the drill a recoveryPoint of the kind "everything".',
     );
   }
 }

@@ -397,6 +397,13 @@ describe("a playbook", () => {
       "b.yml:2 4",
       { files: { "b.yml": "- debug:\n- name: a: b\n" } },
     ],
+    ["takes a variable of the drill in --limit", play("debug: "), "passed", { args: ["--limit", "$SURVIVOR_NAME"] }],
+    [
+      "takes its hosts from a variable of the drill",
+      play("fail: ").replace("db", '"{{ target }}"'),
+      ":4 1",
+      { vars: { target: "$SURVIVOR_NAME" } },
+    ],
     [
       "breaks the run if it lacks a group",
       play("debug: ").replace("db", "etcd"),
@@ -404,6 +411,15 @@ describe("a playbook", () => {
     ],
   ])("%s", async ([, text, ending, options], context) => {
     expect((await execute(context, "a.yml", text, options)).ending).toContain(ending);
+  });
+
+  test("records a delegated task on the machine that ran it", async (context) => {
+    const text = play("command: hostname, delegate_to: '{{ helper }}'", "command: hostname");
+
+    const { steps } = await execute(context, "a.yml", text, { vars: { helper: "localhost" } });
+
+    const tasks = steps.filter(({ command }) => command?.includes("hostname"));
+    expect(tasks.map(({ node }) => node)).toEqual(["workstation", "n1"]);
   });
 
   test("runs a role by its task file, and records neither no_log tasks nor file contents", async (context) => {

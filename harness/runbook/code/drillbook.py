@@ -138,7 +138,9 @@ class CallbackModule(CallbackBase):
 
         args = self.written_arguments.get(task._uuid) if ran and "censored" not in values else None
         action = self.written_actions.get(task._uuid, task.action)
-        trace(kind="end", task=task._uuid, host=result._host.name, action=action, args=args,
+        # Ansible fills in `delegate_to` only when it runs the task. Each item of a loop may have another.
+        delegate = task.delegate_to if ran and "results" not in values else None
+        trace(kind="end", task=task._uuid, host=result._host.name, delegate=delegate, action=action, args=args,
               exitCode=exit_code, isHandled=bool(handled))
 
     def v2_runner_on_ok(self, result):

@@ -24,6 +24,8 @@ interface BeginEvent extends TaskEvent {
 
 interface EndEvent extends TaskEvent {
   readonly kind: "end";
+  /** The host that ran the task for `host`, if the task has `delegate_to`. */
+  readonly delegate: string | null;
   readonly action: string;
   /** As written. Null if the task was skipped or has `no_log`. */
   readonly args: object | null;
@@ -105,7 +107,13 @@ export class PlaybookSteps {
   #begin(event: BeginEvent): Step | undefined {
     const { file, line } = this.#locationOf(event.path);
 
-    const step = this.#options.log.begin({ id: event.name, file, line, node: this.#nodeOf(event), unit: event.task });
+    const step = this.#options.log.begin({
+      id: event.name,
+      file,
+      line,
+      node: this.#nodeOf(event.host),
+      unit: event.task,
+    });
     this.#running.set(keyOf(event), step);
     return event.asks ? step : undefined;
   }
@@ -119,12 +127,13 @@ export class PlaybookSteps {
     this.#running.delete(keyOf(event));
 
     if (event.args !== null) step.start = { ...step.start, command: commandOfTask(event.action, event.args) };
+    if (event.delegate !== null) step.start = { ...step.start, node: this.#nodeOf(event.delegate) };
     step.write(output);
     step.end(event.exitCode, event.isHandled);
     if (event.exitCode !== 0 && !event.isHandled) this.#lastFailureByHost.set(event.host, step);
   }
 
-  #nodeOf({ host }: TaskEvent): string {
+  #nodeOf(host: string): string {
     if (host === "localhost" || host === "127.0.0.1") return WORKSTATION_ROLE;
 
     const named = this.#options.find(this.#code.hosts?.[host] ?? host);

@@ -106,7 +106,17 @@ async function checkPlaybook(code: BoundCode, machine: MachineDriver, run: RunCo
   await runOn(machine, `rm -rf ${tempFolder}`, limits);
 
   if (result.status === "timed-out") throw loadError(code, `It did not end within ${LOAD_TIMEOUT_MS / 1000} s.`);
-  if (result.exitCode !== 0) throw loadError(code, Buffer.concat(chunks).toString().replaceAll(base, repository));
+  if (result.exitCode === 0) return;
+
+  const output = Buffer.concat(chunks).toString().replaceAll(base, repository);
+  if (!isAboutLaterValue(code, output)) throw loadError(code, output);
+}
+
+/** Whether Ansible's error quotes a `$NAME` or `$(COMMAND)` that gets its value only when the playbook runs. */
+function isAboutLaterValue(code: BoundCode, output: string): boolean {
+  const references = JSON.stringify([code.args, code.env, code.vars]).match(/\$\(?\w+/g) ?? [];
+  const { reason } = parseLoadError(code, output);
+  return references.some((reference) => reason.includes(reference));
 }
 
 async function runPlaybook(code: BoundCode, options: CodeRunOptions): Promise<Ending> {

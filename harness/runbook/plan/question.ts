@@ -347,8 +347,9 @@ const WORDINGS = {
   syntax: about<Quote>("answer", ({ quote }) => `The command cannot be parsed: ${quote}.`),
   "flag-and-variable": about<Subject & Name>(
     "answer",
-    ({ subject, name }) => `The plan sets $${subject}, and etcdctl refuses ${name} when that variable is also set.`,
-    'Under "variables", list only the variables that are set in your production shells.',
+    ({ subject, name }) =>
+      `The plan or the site sets $${subject}, and etcdctl refuses ${name} when that variable is also set.`,
+    'Under "variables" in the plan and in site.yaml, list only the variables that are set in your production shells.',
   ),
   "no-certificates": about<Subject>(
     "variable",

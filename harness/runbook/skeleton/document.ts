@@ -3,7 +3,18 @@ import { isAlias, isMap, isNode, isSeq, parseDocument, visit, type Document, typ
 import { printable } from "../../core/index.ts";
 import type { Entry, PlanPath } from "../plan/plan-file.ts";
 
-const ORDER = ["runbook", "machines", "values", "variables", "before", "steps", "skip", "promises", "reviewed"];
+const ORDER = [
+  "runbook",
+  "machines",
+  "values",
+  "secrets",
+  "variables",
+  "before",
+  "steps",
+  "skip",
+  "promises",
+  "reviewed",
+];
 
 export function parsePlanDocument(planText: string): Document {
   const document: Document = parseDocument(planText, { schema: "failsafe" });

@@ -81,8 +81,14 @@ const LAST_TRIES_MS = 15_000;
 const HELD_TOO_LATE =
   "The check succeeded only after new writes had raised the restored datastore's revision above its old value. With an older backup, that can take hours. Restore with a revision bump.";
 
-const EVICTION_IS_DUE =
-  "Kubernetes evicts such pods only after a delay, by default five minutes. If a node is gone for good, delete its Node in the runbook.";
+/** A node that the fault has not hit can be unreachable too, for example while its API server is down. It must stay. */
+function explainEviction(pods: readonly { readonly node: string }[], { all }: Evidence): string {
+  const delay = "Kubernetes evicts such pods only after a delay, by default five minutes.";
+
+  const targets = all("fault").flatMap((fault) => fault.targets);
+  const wereAllHit = pods.every(({ node }) => targets.includes(node));
+  return wereAllHit ? `${delay} If a node is gone for good, delete its Node in the runbook.` : delay;
+}
 
 /** The Node of a former member loses no data, and its machine may come back. So it is only named. */
 function heldResult({ ledger }: Evidence, summary: string, staleNodes: readonly string[] = []): CheckResult {
@@ -122,20 +128,22 @@ function judgeShop(evidence: Evidence, withinMs: number): CheckResult | undefine
 }
 
 /** Names the pods on lost nodes. They excuse nothing, since a real recovery would wait for them too. */
-function withStrandedPods(result: CheckResult, { all, hostOf }: Evidence): CheckResult {
+function withStrandedPods(result: CheckResult, evidence: Evidence): CheckResult {
+  const { all, hostOf } = evidence;
   const pods = all("stranded-pods").at(-1)?.pods ?? [];
   const sentences = [result.summary];
 
   for (const [node, podsOfNode] of Map.groupBy(pods, (pod) => pod.node)) {
     sentences.push(`The unreachable node ${hostOf(node)} still has ${listOf(podsOfNode.map(({ name }) => name))}.`);
   }
-  if (pods.some(({ isEvictionDue }) => isEvictionDue)) sentences.push(EVICTION_IS_DUE);
+  if (pods.some(({ isEvictionDue }) => isEvictionDue)) sentences.push(explainEviction(pods, evidence));
 
   return { ...result, summary: sentences.join(" ") };
 }
 
 /** Such pods can explain minutes of a recovery that has succeeded. */
-function withEarlierStrandedPods(result: CheckResult, { all, hostOf }: Evidence): CheckResult {
+function withEarlierStrandedPods(result: CheckResult, evidence: Evidence): CheckResult {
+  const { all, hostOf } = evidence;
   const pods = all("stranded-pods").at(-1)?.earlierPods ?? [];
   if (pods.length === 0) return result;
 
@@ -143,7 +151,7 @@ function withEarlierStrandedPods(result: CheckResult, { all, hostOf }: Evidence)
     const names = listOf(podsOfNode.map(({ name }) => name));
     return `After the runbook, the unreachable node ${hostOf(node)} still had ${names}.`;
   });
-  return { ...result, allowed: [...sentences, EVICTION_IS_DUE].join(" ") };
+  return { ...result, allowed: [...sentences, explainEviction(pods, evidence)].join(" ") };
 }
 
 function parametersOf(withinMs: number | undefined): { readonly withinMs: number } | null {

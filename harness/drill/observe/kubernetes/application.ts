@@ -76,9 +76,9 @@ const PASSWORD_START = "drillbook-password";
 /** Regular expressions that find an export of the applications' Secrets, in base64 or decoded. */
 export const SECRET_PATTERNS = [Buffer.from(PASSWORD_START).toString("base64"), `${PASSWORD_START}[0-9a-f]`];
 
-/** The resources outside the core group. */
 const RETRY_PAUSE_MS = 500;
 
+/** The resources outside the core group. */
 const API_GROUPS: Readonly<Record<string, string>> = {
   deployments: "apis/apps",
   daemonsets: "apis/apps",
