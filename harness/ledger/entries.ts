@@ -783,8 +783,6 @@ export function isFirstOfRequest(operation: Pick<OperationEntry, "id" | "transac
 export type ClusterProbeEntry = EntryByKind["cluster-probe"];
 export type FaultEntry = EntryByKind["fault"];
 export type LoadEntry = EntryByKind["load"];
-export type LogLineEntry = EntryByKind["log-line"];
-export type LogScanEntry = EntryByKind["log-scan"];
 export type LoopLagEntry = EntryByKind["loop-lag"];
 export type OldDataEntry = EntryByKind["old-data"];
 export type OperationEntry = EntryByKind["operation"];
@@ -803,7 +801,6 @@ export type DependencyKind = EntryByKind["missing-dependency"]["need"];
 export type SiteEntry = NonNullable<EntryByKind["missing-dependency"]["siteEntry"]>;
 export type StepEntry = EntryByKind["step"];
 export type RunErrorEntry = EntryByKind["run-error"];
-export type UpgradeEntry = EntryByKind["upgrade"];
 export type SymptomProbeEntry = EntryByKind["witness"];
 
 /** Whether a step is known to have exited with an error. Nobody sees the exit code of a background job's last command. */

@@ -128,7 +128,7 @@ function damaged(): Buffer {
 
 test("reads a ledger without entries, and does not pass it", async () => {
   const outcome = await read(Buffer.from(`${LINES[0]}\n`));
-  expect(outcome).toMatchObject({ entries: [], tornTail: false });
+  expect(outcome).toMatchObject({ entries: [] });
   expect(judge(outcome as Ledger).outcome).toBe("interrupted");
 });
 

@@ -247,17 +247,16 @@ const recoveryPoint = z.strictObject({
  */
 export type RecoveryPointSpec = Infer<typeof recoveryPoint>;
 
-const detection = z.union([
-  z.strictObject({ kind: z.enum(["no-member-serves", "not-steady"]), unavailableForMs: durationMs }),
-  z.strictObject({ kind: z.literal("none"), reason: text.min(1) }),
-]);
 /**
  * The simulated monitoring alert that starts the runbook.
  * - `no-member-serves`: no member acknowledged a test write for `unavailableForMs`.
  * - `not-steady`: for `unavailableForMs`, probes saw failed writes, an unreachable member, an alarm or disagreement.
  * - `none`: no alert. The runbook, if any, starts at once, as in maintenance.
  */
-export type DetectionSpec = Infer<typeof detection>;
+const detection = z.union([
+  z.strictObject({ kind: z.enum(["no-member-serves", "not-steady"]), unavailableForMs: durationMs }),
+  z.strictObject({ kind: z.literal("none"), reason: text.min(1) }),
+]);
 
 const choiceName = marked(text.min(1), "safe");
 

@@ -239,7 +239,6 @@ describe("a writer that was killed", () => {
         expect(await readLedger(path)).toEqual({
           header: healthy.header,
           entries: healthy.entries.slice(0, lines),
-          tornTail: torn,
         });
 
         appendToLedger(path, END);
@@ -247,7 +246,6 @@ describe("a writer that was killed", () => {
         expect(after).toEqual({
           header: healthy.header,
           entries: [...healthy.entries.slice(0, lines), END],
-          tornTail: false,
         });
         if (torn) {
           expect(

@@ -53,10 +53,10 @@ export async function compressLedger(path: string): Promise<void> {
 
 /**
  * Passes each line to `onLine`, without its newline. The buffer is only valid during the call.
- * @returns whether an unterminated last line was dropped.
+ * Drops a last line that has no newline.
  * @throws file system errors, `LineTooLong` and errors from `onLine`.
  */
-export async function readLines(path: string, onLine: (line: Buffer) => void): Promise<{ readonly torn: boolean }> {
+export async function readLines(path: string, onLine: (line: Buffer) => void): Promise<void> {
   let bytes = Buffer.allocUnsafe(2 * CHUNK_BYTES);
   /** The length of the incomplete line that is left at the start of the buffer. */
   let pendingBytes = 0;
@@ -76,5 +76,4 @@ export async function readLines(path: string, onLine: (line: Buffer) => void): P
     if (pendingBytes > MAX_LINE_BYTES) throw new LineTooLong(`it is longer than ${MAX_LINE_BYTES / 1024 / 1024} MiB`);
     bytes.copyWithin(0, start, filledPart.length);
   }
-  return { torn: pendingBytes > 0 };
 }

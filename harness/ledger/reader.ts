@@ -21,8 +21,6 @@ export interface Ledger {
   readonly entries: readonly LedgerEntry[];
   /** Set by `separateOtherServices`. */
   readonly otherServices?: readonly EntryOf<"process">[];
-  /** Whether a partly written last line was dropped, which means that the writer crashed. */
-  readonly tornTail: boolean;
 }
 
 const groupByKind = memoize((ledger: Pick<Ledger, "entries">) => Map.groupBy(ledger.entries, ({ kind }) => kind));
@@ -33,12 +31,12 @@ export function entriesOf<K extends EntryKind>(ledger: Pick<Ledger, "entries">, 
 }
 
 /**
- * Reads and validates a ledger of Drillbook 0.4.0 or later. Drops a partly written last line and then sets `tornTail`.
+ * Reads and validates a ledger of Drillbook 0.4.0 or later. Drops a partly written last line.
  * @throws DrillError `environment` for an unreadable file or invalid line; `usage` if the file is not a ledger, or its
  * schema version is not known.
  */
 export async function readLedger(path: string): Promise<Ledger> {
-  const { tornTail, ...recorded } = await readRawLedger(path);
+  const recorded = await readRawLedger(path);
   const upgraded = tryOr(() => upgradeLedger(recorded), undefined);
   if (upgraded === undefined) {
     throw new DrillError("environment", "ledger", `the ledger ${path} is damaged: it does not fit its schema version.`);
@@ -54,10 +52,10 @@ export async function readLedger(path: string): Promise<Ledger> {
     if (typeof entry === "string") throw badLineError(path, index + 2, entry);
     return entry;
   });
-  return { header: header.data, entries, tornTail };
+  return { header: header.data, entries };
 }
 
-async function readRawLedger(path: string): Promise<RawLedger & Pick<Ledger, "tornTail">> {
+async function readRawLedger(path: string): Promise<RawLedger> {
   let header: RawLine | undefined;
   const entries: RawLine[] = [];
   const listCache = new Map<string, unknown>();
@@ -71,7 +69,7 @@ async function readRawLedger(path: string): Promise<RawLedger & Pick<Ledger, "to
     return value;
   };
 
-  const { torn } = await readLines(path, (line) => {
+  await readLines(path, (line) => {
     if (header === undefined) header = readHeader(path, parseJson(line));
     else entries.push(readEntry(line));
   }).catch((cause: unknown) => {
@@ -81,7 +79,7 @@ async function readRawLedger(path: string): Promise<RawLedger & Pick<Ledger, "to
   });
 
   if (header === undefined) throw notALedgerError(path, "it has no whole first line");
-  return { header, entries, tornTail: torn };
+  return { header, entries };
 }
 
 function isObject(value: unknown): value is RawLine {

@@ -1,7 +1,7 @@
 /** What the steps did to the machines' files. */
 import { isDeepStrictEqual } from "node:util";
 import { memoize, unique } from "../../core/index.ts";
-import { entriesOf, type EntryOf, type FileState, type Ledger, type RunbookPart } from "../../ledger/index.ts";
+import { entriesOf, type EntryOf, type FileState, type Ledger } from "../../ledger/index.ts";
 import { isByMember } from "./member-writes.ts";
 import { stepsAt, type TimedStep } from "./running-steps.ts";
 
@@ -57,11 +57,11 @@ function join(last: FileChange, next: FileChange): FileChange | undefined {
 }
 
 /**
- * How the files at the end of a part differ from those at its start, as far as steps have changed them.
+ * How the files at the end of the recovery differ from those at its start, as far as steps have changed them.
  * A move counts as `removed` and `created`. Each change has all steps that contributed.
  */
-export function lastingFileChanges(ledger: Ledger, part: RunbookPart = "recovery"): readonly FileChange[] {
-  const bounds = entriesOf(ledger, "runbook").filter((entry) => entry.part === part);
+export function lastingFileChanges(ledger: Ledger): readonly FileChange[] {
+  const bounds = entriesOf(ledger, "runbook").filter(({ part }) => part === "recovery");
   const startMs = bounds.find(({ event }) => event === "started")?.atMs ?? Infinity;
   const endMs = bounds.find(({ event }) => event === "ended")?.atMs ?? Infinity;
 

@@ -106,8 +106,8 @@ export function proven(summary: string, details: readonly string[] = []): CheckR
 }
 
 /** The result of a check when the harness or its environment has failed. */
-export function broken(summary: string, details: readonly string[] = [], period?: Span): CheckResult {
-  return makeResult("broken", summary, details, period);
+export function broken(summary: string, details: readonly string[] = []): CheckResult {
+  return makeResult("broken", summary, details);
 }
 
 /** The result of a check that does not apply. It does not count as a pass. */

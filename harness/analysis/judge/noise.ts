@@ -1,7 +1,7 @@
 /** Measures how a busy host and Drillbook itself have slowed a run down. */
 import { formatMs, memoize } from "../../core/index.ts";
 import type { ProcessorWaitEntry, StepEntry } from "../../ledger/index.ts";
-import { longestProbeGap, loopLag, MAX_HOLD_GAP_MS, warmUpStartOf, type Span } from "../measure/index.ts";
+import { longestProbeGapMs, loopLag, MAX_HOLD_GAP_MS, warmUpStartOf, type Span } from "../measure/index.ts";
 import { spanOfStep, type Evidence } from "./evidence.ts";
 import { hasRefusedStart } from "./refused-start.ts";
 
@@ -144,7 +144,7 @@ export function describeTimingNoise(evidence: Evidence): string | undefined {
 
   const span = spanOfRecovery(evidence);
   const betweenBounds = { nodes, fromMs: span.untilMs - (high - low), untilMs: span.untilMs };
-  const { longestMs } = longestProbeGap(ledger.entries, spec, betweenBounds);
+  const longestMs = longestProbeGapMs(ledger.entries, spec, betweenBounds);
   const gapText = longestMs > MAX_HOLD_GAP_MS ? `the probes paused for ${formatMs(longestMs)}` : undefined;
   return describeNoise(evidence, span) ?? gapText ?? findOverload(evidence, span)?.text;
 }

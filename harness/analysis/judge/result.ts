@@ -98,6 +98,7 @@ const writeTotals = z.strictObject({
  */
 export type WriteTotals = Infer<typeof writeTotals>;
 
+/** The figures of the user's application. */
 const application = z.strictObject({
   name: text,
   acknowledged: count,
@@ -121,8 +122,6 @@ const application = z.strictObject({
   /** How long it took no write, until the checks end. Null if no write succeeded or failed. */
   downtime: DOWNTIME.nullable(),
 });
-/** The figures of the user's application. */
-export type ApplicationResult = Infer<typeof application>;
 
 const change = z.strictObject({
   subject: z.enum(["file", "process", "setting", "unit", "cluster", "object"]),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { entriesOf, healthyLedger } from "../../../fixtures/ledgers/build.ts";
 import { peerUrl } from "../../../fixtures/ledgers/header.ts";
-import type { ClusterProbeEntry, DetectionSpec, LedgerEntry } from "../../ledger/index.ts";
+import type { ClusterProbeEntry, DrillSpec, LedgerEntry } from "../../ledger/index.ts";
 import { alertRule } from "./alert.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -25,7 +25,7 @@ function probes(toMs: number, ok: (node: string, atMs: number) => boolean | null
   return entries.sort((a, b) => a.atMs - b.atMs);
 }
 
-function firedAt(detection: DetectionSpec, entries: readonly LedgerEntry[]): number | null {
+function firedAt(detection: DrillSpec["detection"], entries: readonly LedgerEntry[]): number | null {
   const spec = {
     store: { unsupported: {} },
     steadyState: { voters: 3 },
@@ -40,8 +40,8 @@ function firedAt(detection: DetectionSpec, entries: readonly LedgerEntry[]): num
   return rule.firedAtMs();
 }
 
-const OUTAGE: DetectionSpec = { kind: "no-member-serves", unavailableForMs: 1000 };
-const UNSTEADY: DetectionSpec = { kind: "not-steady", unavailableForMs: 1000 };
+const OUTAGE: DrillSpec["detection"] = { kind: "no-member-serves", unavailableForMs: 1000 };
+const UNSTEADY: DrillSpec["detection"] = { kind: "not-steady", unavailableForMs: 1000 };
 
 describe("no-member-serves", () => {
   test("fires after no member has served for the delay, and not while one serves", () => {

@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { mapEntries, healthyLedger, NODES, without } from "../../../fixtures/ledgers/build.ts";
 import { HARNESS_STALLED } from "../../ledger/index.ts";
-import { longestProbeGap } from "./index.ts";
+import { longestProbeGapMs } from "./index.ts";
 
 const healthy = healthyLedger();
 const span = { nodes: NODES, fromMs: 18_000, untilMs: 20_000 };
-const longestGap = (ledger = healthy): unknown => longestProbeGap(ledger.entries, ledger.header.spec, span);
+const longestGap = (ledger = healthy): unknown => longestProbeGapMs(ledger.entries, ledger.header.spec, span);
 
-describe("longestProbeGap", () => {
-  test("finds no gap when every probe was sent", () => expect(longestGap()).toEqual({ longestMs: 0, node: null }));
+describe("longestProbeGapMs", () => {
+  test("finds no gap when every probe was sent", () => expect(longestGap()).toBe(0));
 
   test("returns the longest gap of any stream, minus its period", () => {
     const gap = without(
@@ -16,27 +16,24 @@ describe("longestProbeGap", () => {
       "service-probe",
       (probe) => probe.node === "n2" && probe.sentAtMs > 18_500 && probe.sentAtMs < 19_000,
     );
-    expect(longestGap(gap)).toEqual({ longestMs: 400, node: "n2" });
+    expect(longestGap(gap)).toBe(400);
 
     const clusterProbeGap = without(
       gap,
       "cluster-probe",
       (probe) => probe.sentAtMs > 18_100 && probe.sentAtMs < 19_900,
     );
-    expect(longestGap(clusterProbeGap)).toEqual({ longestMs: 1500, node: null });
+    expect(longestGap(clusterProbeGap)).toBe(1500);
   });
 
   test("counts the whole span when a node has no probes", () => {
-    expect(longestGap(without(healthy, "service-probe", (probe) => probe.node === "n3"))).toEqual({
-      longestMs: 1900,
-      node: "n3",
-    });
+    expect(longestGap(without(healthy, "service-probe", (probe) => probe.node === "n3"))).toBe(1900);
   });
 
   test("counts inconclusive probes as missing", () => {
     const stalled = mapEntries(healthy, "service-probe", (probe) =>
       probe.node === "n1" && probe.sentAtMs === 19_000 ? { ...probe, ok: null, reason: HARNESS_STALLED } : probe,
     );
-    expect(longestGap(stalled)).toEqual({ longestMs: 100, node: "n1" });
+    expect(longestGap(stalled)).toBe(100);
   });
 });

@@ -35,19 +35,12 @@ export function loopLag(entries: readonly LedgerEntry[], loop: EntryOf<"loop-lag
   return { maxMs, unmeasuredMs: Math.max(unmeasuredMs, untilMs - coveredUntilMs) };
 }
 
-/** The longest time between two consecutive probes, minus their normal period. */
-export interface ProbeGap {
-  readonly longestMs: number;
-  /** The node whose write probes had the gap, or null if the cluster probes had it. */
-  readonly node: string | null;
-}
-
-/** Finds the longest gap between probes in the span. Ignores probes that a harness stall made invalid. */
-export function longestProbeGap(
+/** The longest time between two probes in the span, minus their period. Ignores those that a stall made invalid. */
+export function longestProbeGapMs(
   entries: readonly LedgerEntry[],
   spec: Pick<DrillSpec, "serviceProbe" | "clusterProbe">,
   span: Span & { readonly nodes: readonly string[] },
-): ProbeGap {
+): number {
   const sendTimesByNode = new Map<string | null, number[]>([...span.nodes, null].map((node) => [node, []]));
   for (const entry of entries) {
     if (entry.kind !== "service-probe" && entry.kind !== "cluster-probe") continue;
@@ -55,16 +48,15 @@ export function longestProbeGap(
     sendTimesByNode.get(entry.kind === "service-probe" ? entry.node : null)?.push(entry.sentAtMs);
   }
 
-  let longestGap: ProbeGap = { longestMs: 0, node: null };
+  let longestMs = 0;
   for (const [node, sentAtMs] of sendTimesByNode) {
     const { periodMs } = node === null ? spec.clusterProbe : spec.serviceProbe;
     let lastProbeMs = span.fromMs;
     for (const nextProbeMs of [...sentAtMs.sort((a, b) => a - b), span.untilMs]) {
-      const gapMs = nextProbeMs - lastProbeMs - periodMs;
-      if (gapMs > longestGap.longestMs) longestGap = { longestMs: gapMs, node };
+      longestMs = Math.max(longestMs, nextProbeMs - lastProbeMs - periodMs);
       lastProbeMs = nextProbeMs;
     }
   }
 
-  return longestGap;
+  return longestMs;
 }

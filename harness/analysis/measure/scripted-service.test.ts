@@ -132,7 +132,6 @@ async function play(scenario: Script): Promise<Seen> {
   const { low, high } = measureRecovery({
     header: { ...HEADER, spec },
     entries: sortedByTime(entries),
-    tornTail: false,
   }).recoveryTimeMs;
   return { trueMs: trueMs - downFromMs, low, high };
 }

@@ -27,7 +27,7 @@ const RUN_WIDE_ENTRY_KINDS: ReadonlySet<LedgerEntry["kind"]> = new Set(["phase",
 
 /** Builds the ledger of a cluster that the drill must not harm. Omits runbook steps, so all failed probes count. */
 export function secondClusterLedger(ledger: Ledger, check: SecondClusterCheckSpec): Ledger {
-  const { entries, header, tornTail } = ledger;
+  const { entries, header } = ledger;
 
   // The new ledger has no roles, so a host that is mapped to a role must be mapped to its node.
   const hosts = Array.from(hostNamesOf(ledger), ([machine, name]) => ({ machine, name }));
@@ -43,6 +43,5 @@ export function secondClusterLedger(ledger: Ledger, check: SecondClusterCheckSpe
       const isShared = RUN_WIDE_ENTRY_KINDS.has(entry.kind) || (entry.kind === "fault" && entry.event === "injecting");
       return isShared ? [entry] : [];
     }),
-    tornTail,
   };
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
-import { judge, type ApplicationResult, type DrillResult } from "../judge/index.ts";
+import { judge, type DrillResult } from "../judge/index.ts";
 import { formatDuration, formatMeasured } from "./durations.ts";
 import { renderRtoPage, renderRtoText } from "./rto-page.ts";
 import { rtoStatement, type RtoRun } from "./rto-statement.ts";
@@ -100,8 +100,9 @@ test("names the flag for the site's size if any run had less data", () => {
 });
 
 test("names the writes that etcd lost, although the application lost none", () => {
+  type Application = NonNullable<DrillResult["measurements"]["application"]>;
   const application = { name: "orders", acknowledged: 9, recoveredRows: 9, lost: { writes: 0, earlierIds: 0 } };
-  const measurements = { ...PASSED.measurements, application: application as ApplicationResult };
+  const measurements = { ...PASSED.measurements, application: application as Application };
 
   expect(rtoStatement([run(1, { measurements })], CLAIM).summary[1]).toMatch(
     /No acknowledged test write to orders was lost .* etcd lost up to [\d.]+ s of data per run \(RPO \w+; up to 204 /,

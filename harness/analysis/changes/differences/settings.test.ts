@@ -21,7 +21,7 @@ function runWith(entries: readonly LedgerEntry[]): RecordedRun {
   const runbookTimes = { runbookStartedAtMs: AT.runbookStarted, runbookEndedAtMs: AT.runbookEnded };
 
   return {
-    ledger: { header: HEADER, entries: sorted, tornTail: false },
+    ledger: { header: HEADER, entries: sorted },
     nodes: ["n1", "n2"],
     timeline: { injectedAtMs: AT.injecting, steadyAgainSinceMs: AT.runbookEnded, ...runbookTimes },
   };

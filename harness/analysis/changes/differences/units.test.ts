@@ -7,7 +7,7 @@ import { unitDifferences } from "./units.ts";
 type State = Partial<MachineState>;
 
 const RUN: RecordedRun = {
-  ledger: { header: HEADER, entries: [], tornTail: false },
+  ledger: { header: HEADER, entries: [] },
   nodes: ["n1"],
   timeline: { injectedAtMs: 1, runbookStartedAtMs: 2, runbookEndedAtMs: 3, steadyAgainSinceMs: 4 },
 };

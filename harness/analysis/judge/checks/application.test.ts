@@ -364,7 +364,7 @@ test("does not report a dump as an unusable backup while the store keeps running
   const changeLog = { kind: "change-log", atMs: AT.workload, event: "started", nodes: ["n1"] } as const;
   const { entries, header } = without(patchEntries(neverRestored, "step", { id: "look" }, { exitCode: 1 }), "process");
   const checks = [{ id: "backup-usable" }, { id: "new-pods-run", withinMs: 1 }] as const;
-  const ledger = withSpec({ header, entries: [changeLog, backups, ...entries], tornTail: false }, { checks });
+  const ledger = withSpec({ header, entries: [changeLog, backups, ...entries] }, { checks });
 
   expect(findingOf(ledger, "backup-usable").outcome).toBe("skipped");
 });

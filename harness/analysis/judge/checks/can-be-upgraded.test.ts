@@ -1,12 +1,12 @@
 /** Tests when a failed upgrade counts against the runbook. */
 import { mapEntries, healthyLedger, without, withEntries } from "../../../../fixtures/ledgers/build.ts";
 import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/ledgers/planted.ts";
-import type { Ledger, UpgradedMember, UpgradeEntry } from "../../../ledger/index.ts";
+import type { EntryOf, Ledger, UpgradedMember } from "../../../ledger/index.ts";
 
 const healthy = healthyLedger();
 const FATAL = '{"level":"fatal","error":"membership: too many learner members in cluster"}';
 
-const upgraded = (change: Partial<UpgradeEntry>): Ledger =>
+const upgraded = (change: Partial<EntryOf<"upgrade">>): Ledger =>
   mapEntries(healthy, "upgrade", (entry) => ({ ...entry, ...change }));
 const onN2 = (change: Partial<UpgradedMember>): Ledger =>
   mapEntries(healthy, "upgrade", (entry) => ({

@@ -1,7 +1,7 @@
 /** Checks for control runs, which omit the fault or the runbook to show that the drill's result depends on both. */
 import { formatMs, formatProbed, unique } from "../../../core/index.ts";
 import { listHosts, type CheckId, type LedgerEntry, type StepEntry } from "../../../ledger/index.ts";
-import { endsRecoveryWait, longestProbeGap, healthWithoutRunbook, type Recovery } from "../../measure/index.ts";
+import { endsRecoveryWait, longestProbeGapMs, healthWithoutRunbook, type Recovery } from "../../measure/index.ts";
 import { spanAfterFault } from "../noise.ts";
 import {
   broken,
@@ -53,7 +53,7 @@ export const CONTROL_CHECKS = {
         return inconclusive("The control run was too short to show that the cluster stays healthy.", status.problems);
       }
 
-      const { longestMs } = longestProbeGap(ledger.entries, spec, { nodes, ...waitSpan });
+      const longestMs = longestProbeGapMs(ledger.entries, spec, { nodes, ...waitSpan });
       if (longestMs > MAX_PROBE_GAP_MS) {
         return inconclusive(`No probe ran for ${formatMs(longestMs)}, so an outage could have been missed.`);
       }
@@ -382,7 +382,7 @@ function judgeStayedDown(evidence: Evidence, sinceMs: number): CheckResult {
     return inconclusive(`Drillbook waited only ${formatMs(waitedMs, "down")} for a recovery; ${neededWaitText}.`);
   }
 
-  const { longestMs } = longestProbeGap(ledger.entries, spec, { nodes, fromMs, untilMs });
+  const longestMs = longestProbeGapMs(ledger.entries, spec, { nodes, fromMs, untilMs });
   // The cluster could have recovered unnoticed during a gap in the probes.
   if (longestMs > spec.holdForMs / 2) {
     return inconclusive(`No probe ran for ${formatMs(longestMs)}, so a recovery could have been missed.`);

@@ -19,7 +19,7 @@ import {
   type ExpectedText,
   type PlantedBugCase,
 } from "../../../../fixtures/ledgers/planted.ts";
-import type { CheckId, Ledger, LogScanEntry, MemberStatus, ProcessEntry, RestartEntry } from "../../../ledger/index.ts";
+import type { CheckId, EntryOf, Ledger, MemberStatus, ProcessEntry, RestartEntry } from "../../../ledger/index.ts";
 import { etcdConfiguration } from "../../../platforms/etcd/layout.ts";
 import { judge, type Finding } from "../index.ts";
 
@@ -139,7 +139,7 @@ const neverSteady = without(
 
 const fatal = (notBeforeMs: number, atMs: number): Ledger =>
   withEntries(healthy, [{ kind: "log-line", atMs, notBeforeMs, node: "n2", process: "etcd", line: "panic: x" }]);
-const scanned = (change: Partial<LogScanEntry>): Ledger =>
+const scanned = (change: Partial<EntryOf<"log-scan">>): Ledger =>
   mapEntries(healthy, "log-scan", (entry) => ({ ...entry, ...change }));
 
 const cases: readonly PlantedBugCase[] = [

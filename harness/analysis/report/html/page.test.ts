@@ -221,7 +221,7 @@ test("never shows a pass for a ledger that is cut short", () => {
   ];
 
   for (const atMs of instants) {
-    const ledger = { ...cutAt(LEDGER, atMs), tornTail: true };
+    const ledger = cutAt(LEDGER, atMs);
     const result = judge(ledger);
     const html = renderPage(ledger, result);
     expect(elements(parsed(html)).find((element) => element.tagName === "header")?.properties["className"]).toEqual([
