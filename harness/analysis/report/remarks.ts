@@ -19,12 +19,7 @@ export function remarksOf(ledger: Ledger, result: DrillResult): readonly string[
 }
 
 export function timingRemarksOf(ledger: Ledger, result: DrillResult): readonly string[] {
-  const remarks = [
-    noiseNote(result),
-    harmfulStepNote(ledger, result),
-    laterOutagesNote(ledger, result),
-    lateChangeNote(ledger, result),
-  ];
+  const remarks = [noiseNote(result), laterOutagesNote(ledger, result), lateChangeNote(ledger, result)];
   return remarks.filter((remark) => remark !== null);
 }
 
@@ -102,31 +97,6 @@ function noiseNote(result: DrillResult): string | null {
   if (recovery.state !== "recovered" || recovery.noise === undefined) return null;
 
   return `The recovery time may be overstated, and is excluded from trends: ${recovery.noise}.`;
-}
-
-/** Names the step after which the cluster stopped accepting writes for good. */
-function harmfulStepNote(ledger: Ledger, { outcome, timeline }: DrillResult): string | null {
-  if (outcome !== "failed" || timeline.steadyAgainSinceMs !== null) return null;
-
-  const { entries, header } = ledger;
-  const lastWriteMs = entries.findLast((entry) => entry.kind === "service-probe" && entry.ok === true)?.atMs ?? 0;
-  const { periodMs, timeoutMs } = ledger.header.spec.serviceProbe;
-  const steps = entries
-    .filter((entry) => entry.kind === "step")
-    .filter(({ mutates, part }) => mutates && part === "recovery");
-
-  // List every step that ran within one probe interval of the last write, since the probes cannot tell them apart.
-  const suspectSteps = steps
-    .filter(({ endMs }) => (endMs ?? 0) >= lastWriteMs - periodMs)
-    .filter(({ startMs }, index) => startMs !== null && startMs <= lastWriteMs + (index === 0 ? timeoutMs : periodMs));
-  const stayedDown = entries.some(
-    (entry) => entry.kind === "service-probe" && entry.ok === false && entry.sentAtMs > lastWriteMs + timeoutMs,
-  );
-  const stoppedWithFault = lastWriteMs < (timeline.injectedAtMs ?? 0) + timeoutMs;
-  if (suspectSteps.length === 0 || !stayedDown || stoppedWithFault) return null;
-
-  const stepNames = suspectSteps.map(({ file, id, line }) => `"${id}" (${file ?? header.runbook?.file}:${line})`);
-  return `The cluster accepted writes until step ${unique(stepNames).join(" or ")}, and none after it.`;
 }
 
 /** Describes outages after writes first resumed, e.g. from a restart or `member add`. Null if there were none. */

@@ -234,16 +234,3 @@ test("names a blocked request below the headline", () => {
 
   expect(explanation.join()).toContain("hooks.example.test");
 });
-
-test("names the step that ended the writes once, although it ran on several machines", () => {
-  const stopMs = AT.readBack;
-  const parallel = mapEntries(LEDGER, "step", (step) => {
-    return { ...step, id: "Stop", line: 1, mutates: true, startMs: stopMs - 500, endMs: stopMs };
-  });
-  const ledger = mapEntries(parallel, "service-probe", (probe) => ({ ...probe, ok: probe.atMs < stopMs }));
-  const timeline = { ...judge(LEDGER).timeline, steadyAgainSinceMs: null };
-
-  const { caveats } = runReport(ledger, sampleResult({ outcome: "failed", timeline }));
-
-  expect(textOf(caveats).match(/"Stop"/g)).toHaveLength(1);
-});
