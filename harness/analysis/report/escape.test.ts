@@ -3,7 +3,6 @@ import { expect, test } from "vitest";
 import { HOSTILE_STRINGS } from "../../../fixtures/reports/hostile.ts";
 import { keepFirstChars, keepLastChars, escapeControls, escapeLine, escapeOutput } from "./escape.ts";
 
-/** Written differently from the code under test on purpose: by Unicode category. */
 const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u;
 
 test("keeps ordinary text in any script", () => {
@@ -13,6 +12,10 @@ test("keeps ordinary text in any script", () => {
 test("shows control characters as code points", () => {
   expect(escapeControls("a\u001b[31mb\u0000\u202ec\ud800")).toBe("a\\u{1b}[31mb\\u{0}\\u{202e}c\\u{d800}");
   expect(escapeLine("a\nb\tc\r")).toBe("a\\nb\\tc\\u{d}");
+});
+
+test("escapes invisible tags, and what XML forbids", () => {
+  expect(escapeControls("a\u{e0041}\uffff")).toBe("a\\u{e0041}\\u{ffff}");
 });
 
 test("leaves no control character in a line, for any input", () => {

@@ -1,30 +1,12 @@
 /** Escapes control characters in untrusted text such as keys and command output. Each renderer adds its own format's escaping. */
 import { stripVTControlCharacters } from "node:util";
 
-/** The code points that are invisible or can disguise text. */
-const INVISIBLE_RANGES = [
-  { first: 0x0000, last: 0x0008 }, // controls before tab and line feed
-  { first: 0x000b, last: 0x001f }, // controls after them
-  { first: 0x007f, last: 0x009f }, // delete and the C1 controls
-  { first: 0x061c, last: 0x061c }, // Arabic letter mark
-  { first: 0x200b, last: 0x200f }, // zero-width characters and direction marks
-  { first: 0x2028, last: 0x202e }, // line separators and bidirectional overrides
-  { first: 0x2060, last: 0x206f }, // invisible operators and bidirectional isolates
-  { first: 0xd800, last: 0xdfff }, // lone surrogates
-  { first: 0xfeff, last: 0xfeff }, // byte order mark
-  { first: 0xfff9, last: 0xfffb }, // interlinear annotations
-  { first: 0xfffe, last: 0xffff }, // non-characters
-];
-
-const NOT_PRINTABLE_ASCII = /[^ -~]/gu;
+/** Controls, characters that are invisible or can disguise text, and unassigned ones, some of which XML forbids. */
+const UNSAFE_CHARACTER = /(?![\t\n])[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Cn}]/gu;
 
 /** Escapes invisible and control characters as `\u{1b}`, except tabs and newlines. */
 export function escapeControls(text: string): string {
-  return text.replace(NOT_PRINTABLE_ASCII, (character) => {
-    const codePoint = character.codePointAt(0) ?? 0;
-    const isInvisible = INVISIBLE_RANGES.some(({ first, last }) => codePoint >= first && codePoint <= last);
-    return isInvisible ? `\\u{${codePoint.toString(16)}}` : character;
-  });
+  return text.replace(UNSAFE_CHARACTER, (character) => `\\u{${character.codePointAt(0)?.toString(16)}}`);
 }
 
 /** Like `escapeControls`, but also escapes tabs and newlines as `\t` and `\n`. */
