@@ -77,11 +77,15 @@ export type Rounding = "nearest" | "down" | "up";
 const ROUNDING_FUNCTIONS = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;
 
 export function formatMs(durationMs: number, rounding: Rounding = "nearest"): string {
-  const round = ROUNDING_FUNCTIONS[rounding];
   // toFixed removes float noise: 1.1 * 100 is above 110 and would round up to 111.
-  const roundedMs = round(Number(durationMs.toFixed(6)));
-  if (Math.abs(roundedMs) < 1000) return `${roundedMs} ms`;
-  return `${(round(Number((durationMs / 10).toFixed(6))) / 100).toFixed(2)} s`;
+  const roundedMs = ROUNDING_FUNCTIONS[rounding](Number(durationMs.toFixed(6)));
+  return Math.abs(roundedMs) < 1000 ? `${roundedMs} ms` : formatSeconds(durationMs, rounding);
+}
+
+/** Formats a time that a clock has measured, such as a step's duration, e.g. "7.16 s". See also `formatProbed`. */
+export function formatSeconds(durationMs: number, rounding: Rounding = "nearest"): string {
+  const hundredths = ROUNDING_FUNCTIONS[rounding](Number((durationMs / 10).toFixed(6)));
+  return `${(hundredths / 100).toFixed(2)} s`;
 }
 
 /**

@@ -2,15 +2,8 @@
 import type { Element } from "hast";
 import { h } from "hastscript";
 import { isReplaced, recoveryMsOf, type RunRecord } from "../judge/index.ts";
-import { formatLimit } from "../../core/index.ts";
-import {
-  describeData,
-  describeRecordedLoss,
-  describeRecordedRecovery,
-  html,
-  renderDocument,
-  seconds,
-} from "../report/index.ts";
+import { formatLimit, formatSeconds } from "../../core/index.ts";
+import { describeData, describeRecordedLoss, describeRecordedRecovery, html, renderDocument } from "../report/index.ts";
 import { dayOf, type Trend } from "./history.ts";
 import { CHANGE_DETECTION_NOTE, factRows, nameOf, verdictOfAttempt } from "./render.ts";
 import { drawChart, drawSparkline } from "./chart.ts";
@@ -88,7 +81,7 @@ function overviewCells(trend: Trend, links: HistoryLinks): readonly html.Cell[] 
 
 function recoveryTimeCell(run: RunRecord): Element {
   const highMs = recoveryMsOf(run)?.high;
-  const time = highMs === undefined ? describeRecordedRecovery(run) : seconds(highMs, "up");
+  const time = highMs === undefined ? describeRecordedRecovery(run) : formatSeconds(highMs, "up");
   const text = run.rtoMs ? `${time} (RTO ${formatLimit(run.rtoMs)})` : time;
 
   const isLate = (highMs ?? 0) > (run.rtoMs ?? Infinity);

@@ -1,21 +1,21 @@
 /** A report's table of measurements: the details behind the rows of objectives.ts. */
 import { dirname } from "node:path/posix";
-import { formatLimit, formatProbed, formatProbedRange, plural } from "../../core/index.ts";
+import { formatLimit, formatProbed, formatProbedRange, formatSeconds, plural } from "../../core/index.ts";
 import {
   figuresOf,
   runRecord,
   timeAfterFaultMs,
   totalOmittedMs,
   type DrillResult,
-  type Finding,
   type LoadPhase,
   type RecoveryPart,
   type StoreLoss,
 } from "../judge/index.ts";
 import { entriesOf, listHosts, type BackupFile, type Ledger } from "../../ledger/index.ts";
 import { backupsOf } from "../measure/index.ts";
-import { count, describeData, seconds, toStore, UNKNOWN_TEXT } from "./format.ts";
-import { describeDowntimes, formatLost } from "./objectives.ts";
+import { keepFirstItems } from "./escape.ts";
+import { count, describeData, toStore, UNKNOWN_TEXT } from "./format.ts";
+import { describeChecks, describeDowntimes, formatLost } from "./objectives.ts";
 import { stepDurationMs } from "./steps.ts";
 
 export interface Fact {
@@ -46,7 +46,7 @@ const RECOVERY_PART_LABELS: Readonly<Record<RecoveryPart["part"], string>> = {
 };
 
 export function factsOf(result: DrillResult): readonly Fact[] {
-  const { findings, load = [], runbook, startBackup } = result;
+  const { load = [], runbook, startBackup } = result;
   const facts: Fact[] = [
     ...recoveryFacts(result),
     ...downtimeFacts(result),
@@ -60,7 +60,9 @@ export function factsOf(result: DrillResult): readonly Fact[] {
     facts.push({ label: `load, ${phase.phase}`, value: describeLoadPhase(phase), isInVerdict: true });
   }
   if (runbook !== null) facts.push({ label: "slowest steps", value: describeSlowestSteps(result) });
-  facts.push({ label: "checks", value: describeChecks(findings) });
+
+  const checks = describeChecks(result);
+  facts.push({ label: checks.label, value: [checks.value, checks.note].filter(Boolean).join(", ") });
   return facts;
 }
 
@@ -83,9 +85,7 @@ function listBackups(ledger: Ledger, backups: readonly BackupCopy[]): string {
     ([path, copies]) => `${path} on ${listHosts(ledger, copies.map(({ node }) => node).toSorted())}`,
   );
 
-  const listed = places.slice(0, MAX_LISTED_BACKUPS);
-  if (places.length > listed.length) listed.push(`and ${places.length - listed.length} more`);
-  return listed.join("; ");
+  return keepFirstItems(places, MAX_LISTED_BACKUPS).join("; ");
 }
 
 /** A tool such as Velero writes many files, whose names mean nothing to the user. */
@@ -180,14 +180,6 @@ function reactionFacts(result: DrillResult): readonly Fact[] {
   return [{ label: "total time", value, isInVerdict: true }];
 }
 
-function describeChecks(findings: readonly Finding[]): string {
-  if (findings.length === 0) return "none ran";
-
-  const { passed = [], skipped = [] } = Object.groupBy(findings, ({ outcome }) => outcome);
-  const skippedNote = skipped.length === 0 ? "" : `, ${skipped.length} skipped`;
-  return `${passed.length} of ${findings.length} passed${skippedNote}`;
-}
-
 function lossFacts(result: DrillResult): readonly Fact[] {
   const { storeLoss } = figuresOf(result);
   if (storeLoss === undefined) return [];
@@ -249,5 +241,5 @@ function describeSlowestSteps({ runbook }: DrillResult): string {
   const slowestSteps = timedSteps.toSorted((a, b) => b.durationMs - a.durationMs).slice(0, MAX_SLOWEST_STEPS_SHOWN);
   return slowestSteps.length === 0
     ? "no step ran"
-    : slowestSteps.map(({ durationMs, id, line }) => `${id} (line ${line}) ${seconds(durationMs)}`).join("; ");
+    : slowestSteps.map(({ durationMs, id, line }) => `${id} (line ${line}) ${formatSeconds(durationMs)}`).join("; ");
 }

@@ -1,5 +1,5 @@
 /** Phrases and number formats that all reports share. */
-import { formatAge, formatBytes, formatProbed, type Outcome, type Rounding } from "../../core/index.ts";
+import { formatAge, formatBytes, formatProbed, formatSeconds, type Outcome } from "../../core/index.ts";
 import { figuresOf, type DrillResult, type RunRecord, type TimeRange, type TimeSpent } from "../judge/index.ts";
 
 /** The caveat shown with every recovery time. */
@@ -29,7 +29,7 @@ export function formatTimeSpent({ runbook, cluster, waits, harness }: TimeSpent)
 
   return parts
     .toSorted((a, b) => b.ms - a.ms)
-    .map(({ label, ms }) => `${label} ${seconds(ms)} (${percentOf(ms)} %)`)
+    .map(({ label, ms }) => `${label} ${formatSeconds(ms)} (${percentOf(ms)} %)`)
     .join(", ");
 }
 
@@ -81,25 +81,15 @@ export function capitalize(text: string): string {
 /** The text for a missing value, so that readers do not mistake it for 0. */
 export const UNKNOWN_TEXT = "not known";
 
-const ROUNDING_FUNCTIONS = { nearest: Math.round, down: Math.floor, up: Math.ceil } as const;
-
-/** Formats a time that a clock has measured, such as a step's duration, e.g. "7.16 s". See also `formatProbed`. */
-export function seconds(ms: number, rounding: Rounding = "nearest"): string {
-  // toFixed(6) removes floating-point error, which could otherwise round 1.10 up to 1.11.
-  const hundredths = Number((ms / 10).toFixed(6));
-  const round = ROUNDING_FUNCTIONS[rounding];
-  return `${(round(hundredths) / 100).toFixed(2)} s`;
-}
-
 /** Formats a time as seconds since the fault, or since the start of the run if there was no fault. */
 export function sinceFault(atMs: number, { injectedAtMs }: DrillResult["timeline"]): string {
   const ms = atMs - (injectedAtMs ?? 0);
-  return `${ms < 0 ? "" : "+"}${seconds(ms, "up")}`;
+  return `${ms < 0 ? "" : "+"}${formatSeconds(ms, "up")}`;
 }
 
 /** Formats a time in seconds, or returns `fallback` for null. */
 export function formatSecondsOr(ms: number | null, fallback: string): string {
-  return ms === null ? fallback : seconds(ms);
+  return ms === null ? fallback : formatSeconds(ms);
 }
 
 /** Formats a nullable count with thousands separators. */

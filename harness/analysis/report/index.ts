@@ -10,7 +10,7 @@ export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./w
 export { renderDocument } from "./html/document.ts";
 export * as html from "./html/parts.ts";
 export { collapsed, joinMarkdownBlocks, mdEscape, table as markdownTable } from "./markdown.ts";
-export { capitalize, count, describeData, seconds, textTable } from "./format.ts";
+export { capitalize, count, describeData, textTable } from "./format.ts";
 export { concessionsOf, summarizeConcessions } from "./concessions.ts";
 export { describeSmallerDatabase } from "./site.ts";
 export { originOf } from "./origin.ts";

@@ -6,9 +6,10 @@ import { ledgerWithLoad } from "../../../fixtures/ledgers/with-load.ts";
 import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
 import type { Fact } from "./facts.ts";
-import { count, seconds, toSentence } from "./format.ts";
+import { count, toSentence } from "./format.ts";
 import { objectiveFacts, runReport } from "./run-report.ts";
 import { stepOutcome } from "./steps.ts";
+import { formatSeconds } from "../../core/index.ts";
 
 const LEDGER = healthyLedger();
 const report = (changes: Partial<DrillResult> = {}) => runReport(LEDGER, sampleResult(changes));
@@ -40,11 +41,11 @@ test.for(["passed", "failed"] as const)("names what was simulated in a run that 
 });
 
 test("rounds bounds outward", () => {
-  expect(seconds(1100, "up")).toBe("1.10 s");
+  expect(formatSeconds(1100, "up")).toBe("1.10 s");
   fc.assert(
     fc.property(fc.double({ min: 0, max: 1e7, noNaN: true }), (ms) => {
-      const low = Number.parseFloat(seconds(ms, "down"));
-      const high = Number.parseFloat(seconds(ms, "up"));
+      const low = Number.parseFloat(formatSeconds(ms, "down"));
+      const high = Number.parseFloat(formatSeconds(ms, "up"));
       expect(low * 1000).toBeLessThanOrEqual(ms + 1e-4);
       expect(high * 1000).toBeGreaterThanOrEqual(ms - 1e-4);
       expect(high - low).toBeLessThan(0.011);

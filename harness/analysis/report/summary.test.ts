@@ -35,7 +35,7 @@ test("shows the outcome, the measurements and the failed checks", () => {
     "PASSED: Recovered in 8.6 s",
     "Scenario: etcd loses its quorum for good",
     "8.0 to 8.6 s",
-    `${CHECKED} of ${CHECKED} passed`,
+    `| checks | ${CHECKED} passed |`,
   ]) {
     expect(text).toContain(part);
   }

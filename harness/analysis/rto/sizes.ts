@@ -1,5 +1,5 @@
 /** Recovery time against the size of the data: a table, a plot, and up to which size the objective holds. */
-import { formatBytes, formatProbedRange, worstOutcome } from "../../core/index.ts";
+import { formatBytes, formatProbedRange, formatSeconds, worstOutcome } from "../../core/index.ts";
 import {
   alertAndRunbookMs,
   figuresOf,
@@ -9,7 +9,7 @@ import {
   type RecoveryPart,
 } from "../judge/index.ts";
 import { hasSucceeded, type StepEntry } from "../../ledger/index.ts";
-import { markdownTable, mdEscape, seconds, summarizeConcessions, textTable } from "../report/index.ts";
+import { markdownTable, mdEscape, summarizeConcessions, textTable } from "../report/index.ts";
 import { formatDuration } from "./durations.ts";
 import { assumedMs, isValidFor, measuredRecoveryMs, classifyRun, shortestRecoveryMs, totalRecoveryMs } from "./rto.ts";
 import { medianWithCi } from "../statistics/index.ts";
@@ -90,7 +90,7 @@ function tableOf(points: readonly Point[]): Table {
   const stepRows: string[][] = [];
   for (const [id, steps] of Map.groupBy(allSteps, (step) => step.id)) {
     if (id === null) continue;
-    stepRows.push(medianRow(`${id}, line ${steps[0]?.line}`, seconds, (result) => totalStepMs(result, id)));
+    stepRows.push(medianRow(`${id}, line ${steps[0]?.line}`, formatSeconds, (result) => totalStepMs(result, id)));
   }
 
   const columns = row("data", ({ gigabytes }) => `${gigabytes} GB`);
@@ -98,10 +98,10 @@ function tableOf(points: readonly Point[]): Table {
     medianRow("database", formatBytes, (result) => figuresOf(result).conditions.dataBytes),
     row("valid runs", ({ results, runs }) => `${results.length} of ${runs.length}`),
     row("recovery", describeRange),
-    medianRow("time to detect", seconds, (result) => alertAndRunbookMs(result).alertWaitMs),
+    medianRow("time to detect", formatSeconds, (result) => alertAndRunbookMs(result).alertWaitMs),
     ...stepRows,
-    medianRow("stabilizing", seconds, (result) => partsOf(result).at(-1)?.durationMs),
-    row("baseline: copying the file once", ({ copyMs }) => seconds(copyMs)),
+    medianRow("stabilizing", formatSeconds, (result) => partsOf(result).at(-1)?.durationMs),
+    row("baseline: copying the file once", ({ copyMs }) => formatSeconds(copyMs)),
   ];
 
   if (points.some(({ results }) => results.some((result) => assumedMs(result) > 0))) {
@@ -191,7 +191,7 @@ function breaksAt({ gigabytes, runs }: Point, points: readonly Point[]): readonl
   const location = `At ${gigabytes} GB, line ${step.line}`;
   if (step.status === "timed-out") {
     return [
-      `${location} timed out after ${seconds((step.endMs ?? 0) - (step.startMs ?? 0))}. Set its timeout in the plan.`,
+      `${location} timed out after ${formatSeconds((step.endMs ?? 0) - (step.startMs ?? 0))}. Set its timeout in the plan.`,
     ];
   }
 

@@ -1,7 +1,7 @@
 /** The timeline's rows for what Drillbook does after the recovery, each of which can still fail the drill. */
+import { formatSeconds } from "../../../core/index.ts";
 import { isAboutLostData, type DrillResult, type Finding } from "../../judge/index.ts";
 import { entriesOf, type Ledger, type Phase } from "../../../ledger/index.ts";
-import { seconds } from "../format.ts";
 import type { RowGroup, TimeAxis, TimelineRow } from "./tracks.ts";
 
 interface CheckPhase {
@@ -38,7 +38,7 @@ export function checkRowGroup(ledger: Ledger, { findings, outcome }: DrillResult
 
     const endMs = phases[index + 1]?.atMs ?? toMs;
     const hasFailed = failures.some((failure) => checkPhase.shows(failure));
-    const value = `${hasFailed ? "failed, " : ""}${seconds(endMs - fromMs)}`;
+    const value = `${hasFailed ? "failed, " : ""}${formatSeconds(endMs - fromMs)}`;
     return [{ label: checkPhase.label, value, bars: [{ fromMs, toMs: endMs, tone: hasFailed ? "bad" : "info" }] }];
   });
 

@@ -1,6 +1,7 @@
 /** The timeline chart of a drill: service, throughput, logs, steps and checks on one time axis. */
 import type { Element } from "hast";
 import { phaseStartMs } from "../../changes/index.ts";
+import { formatSeconds } from "../../../core/index.ts";
 import { figuresOf, type DrillResult } from "../../judge/index.ts";
 import { entriesOf, hostName, type Ledger } from "../../../ledger/index.ts";
 import { APPLICATION_PROBE, applicationProbesOf } from "../../measure/index.ts";
@@ -15,7 +16,7 @@ import {
   type WriteBucket,
 } from "../series.ts";
 import { waitsAfterControlPlane } from "../facts.ts";
-import { count, formatUpperBound, sinceFault, seconds, toStore } from "../format.ts";
+import { count, formatUpperBound, sinceFault, toStore } from "../format.ts";
 import { describeDowntime } from "../objectives.ts";
 import { applicationRowGroups } from "./application.ts";
 import { checkRowGroup } from "./checks-track.ts";
@@ -106,7 +107,7 @@ function describeMemberDowntime(ledger: Ledger, spans: readonly ServiceSpan[]): 
   const downMs = outages.reduce((sum, { fromMs, toMs }) => sum + Math.min(toMs, rebootAtMs) - fromMs, 0);
 
   const lastProbed = spans.findLast(({ state }) => state !== "not-probed");
-  return `down ${seconds(downMs)}${lastProbed?.state === "down" ? ", and at the end" : ""}`;
+  return `down ${formatSeconds(downMs)}${lastProbed?.state === "down" ? ", and at the end" : ""}`;
 }
 
 function recoveryRows(result: DrillResult, { toMs, zeroMs }: TimeAxis): readonly TimelineRow[] {
@@ -184,7 +185,7 @@ function stepRows(ledger: Ledger, axis: TimeAxis): readonly TimelineRow[] {
     }));
 
     const failure = steps.find((step) => !stepOutcome(step).ok);
-    const total = seconds(bars.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0));
+    const total = formatSeconds(bars.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0));
     const value = failure === undefined ? total : `${stepOutcome(failure).text}, ${total}`;
 
     const linkedStep = failure ?? steps[0];
