@@ -8,9 +8,6 @@ import type { PartialPair, RunPair } from "./run-pair.ts";
 
 type Verdict = "worse" | "inconclusive" | "better" | "no difference";
 
-/** The overall verdict is the first of these that the pair or any member has. */
-const VERDICT_PRECEDENCE: readonly Verdict[] = ["worse", "inconclusive", "better", "no difference"];
-
 export const OUTCOME_BY_VERDICT: Readonly<Record<Verdict, Outcome>> = {
   worse: "failed",
   inconclusive: "inconclusive",
@@ -41,7 +38,8 @@ export function compareOutcomes(pairs: readonly RunPair[], options: ComparisonOp
   const headResults = heads.map(({ result }) => result);
   const { problem, paragraphs } = compareMembers(members, pairs, extraRuns);
 
-  let verdict = overallVerdict([comparison.verdict, problem?.verdict ?? comparison.verdict]);
+  // A member's problem decides, unless the pair has already shown that the head is worse.
+  let verdict = problem === undefined || comparison.verdict === "worse" ? comparison.verdict : problem.verdict;
   let answer = problem?.verdict === verdict ? problem.answer : comparison.answer;
 
   if (isPass(verdict) && summaryOutcome(["passed"], headResults) === "failed") {
@@ -61,10 +59,6 @@ export function compareOutcomes(pairs: readonly RunPair[], options: ComparisonOp
 
 function isPass(verdict: Verdict): boolean {
   return OUTCOME_BY_VERDICT[verdict] === "passed";
-}
-
-function overallVerdict(verdicts: readonly Verdict[]): Verdict {
-  return VERDICT_PRECEDENCE.find((verdict) => verdicts.includes(verdict)) ?? "inconclusive";
 }
 
 /** The keys are the outcomes of the base and of the head. */

@@ -125,17 +125,19 @@ function describeLines({ header }: Ledger, locations: readonly SourceLocation[])
 function locationsOf(ledger: Ledger, steps: readonly StepEntry[]): readonly SourceLocation[] {
   const locations = stepsToBlame(ledger, steps)
     .toSorted((first, second) => first.line - second.line)
-    .map((step) => locationOf(ledger, step));
+    .map((step) => locationWithCaller(ledger, step));
   return [...new Map(locations.map((location) => [JSON.stringify(location), location])).values()];
 }
 
-function locationOf(ledger: Ledger, step: StepEntry): SourceLocation {
-  const { runbook } = ledger.header;
-  const { file = runbook?.file ?? "", line, planLine } = step;
+/** Where the step's command is written: in the runbook, in a file that it uses, or in the plan. */
+export function locationOfStep({ header: { runbook } }: Ledger, { file, line, planLine }: StepEntry): SourceLocation {
   if (planLine !== undefined) return { file: runbook?.plan?.file ?? "", line: planLine };
+  return { file: file ?? runbook?.file ?? "", line };
+}
 
-  const calledAt = callingLineOf(ledger, step);
-  return calledAt === undefined ? { file, line } : { file, line, calledAt };
+function locationWithCaller(ledger: Ledger, step: StepEntry): SourceLocation {
+  const calledAt = step.planLine === undefined ? callingLineOf(ledger, step) : undefined;
+  return { ...locationOfStep(ledger, step), ...(calledAt !== undefined && { calledAt }) };
 }
 
 /**

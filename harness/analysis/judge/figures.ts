@@ -7,7 +7,7 @@ import { memoize } from "../../core/index.ts";
 import type { CheckId } from "../../ledger/index.ts";
 import { totalOmittedMs } from "./omitted-waits.ts";
 import type { Downtime, DrillResult, Finding, ObjectiveResult, RecoveryPart, TimeSpent } from "./result.ts";
-import { isAboutApplication, isAboutDeadService, isAboutLostData } from "./severity.ts";
+import { hasPassed, isAboutApplication, isAboutDeadService, isAboutLostData } from "./severity.ts";
 
 /** The figures of one run. */
 export interface Figures {
@@ -188,7 +188,7 @@ function recoveryOf(result: DrillResult): Recovery {
 
   const { parts, possibleDelayMs = 0, timeDisturbance: noise } = measurements;
   // The extra runs of `--controls` don't check their timing.
-  const isTimingSound = control !== "none" || hasPassed(findings, "timing-reliable");
+  const isTimingSound = control !== "none" || hasPassed(result, "timing-reliable");
   const isReliable = isTimingSound && noise === undefined;
   return { state: "recovered", timeMs, parts, isReliable, noise, possibleDelayMs };
 }
@@ -213,10 +213,6 @@ function findDefect({ criteria, findings }: DrillResult): Defect | undefined {
 
   const isHoldOpen = findings.some(({ checkId, outcome }) => checkId === "application-answers" && outcome !== "passed");
   return criteria.applicationHoldMs !== undefined && isHoldOpen ? "incomplete-hold" : undefined;
-}
-
-function hasPassed(findings: readonly Finding[], id: CheckId): boolean {
-  return findings.some(({ checkId, outcome }) => checkId === id && outcome === "passed");
 }
 
 function storeLossOf(result: DrillResult): StoreLoss {

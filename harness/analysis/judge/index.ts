@@ -2,7 +2,7 @@
 export { CHECKS, checksOf, missingFeatureOfCheck } from "./checks/index.ts";
 export type { DrillFacts } from "./check.ts";
 export { judge } from "./judge.ts";
-export { callingLineOf } from "./causes.ts";
+export { callingLineOf, locationOfStep } from "./causes.ts";
 export { lostKeysText } from "./evidence.ts";
 export * from "./result.ts";
 export * from "./run-record.ts";

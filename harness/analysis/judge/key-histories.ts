@@ -23,17 +23,9 @@ export interface WriteHistories {
 
 export function keyHistories(entries: readonly LedgerEntry[]): WriteHistories {
   const writes = entries.filter(isWrite).sort((a, b) => a.id - b.id);
-  const byKey = new Map<string, KeyHistory & { readonly writes: WriteEntry[] }>();
-  for (const write of writes) {
-    const history = byKey.get(write.key);
-    if (history === undefined) byKey.set(write.key, { key: write.key, writes: [write] });
-    else history.writes.push(write);
-  }
-
-  const violations: string[] = [];
-  for (const history of byKey.values()) {
-    if (history.writes.length > 1) violations.push(...violationsOf(history));
-  }
+  const writesByKey = Map.groupBy(writes, ({ key }) => key);
+  const byKey = new Map(writesByKey.entries().map(([key, ofKey]) => [key, { key, writes: ofKey }]));
+  const violations = [...byKey.values()].flatMap(violationsOf);
 
   const transactionWrites = writes.filter(({ transaction }) => transaction !== null);
   const transactions = Map.groupBy(transactionWrites, ({ id, transaction }) => transaction ?? id);

@@ -153,32 +153,26 @@ function failuresOfRun(evidence: Evidence): readonly Reason[] {
 function limitsOfRun(evidence: Evidence, outcomes: readonly Outcome[]): readonly Reason[] {
   const { audit, all, ledger, spec } = evidence;
   const reasons: Reason[] = [];
-  const addReason = (outcome: Outcome, text: string): void => void reasons.push({ outcome, text });
+  const addLimit = (text: string): void => void reasons.push({ outcome: "inconclusive", text });
 
   if (ledger.header.isRecording) {
-    addReason(
-      "inconclusive",
-      "No drill ran here: this run was RECORDED on another host, and is excluded from the history.",
-    );
+    addLimit("No drill ran here: this run was RECORDED on another host, and is excluded from the history.");
   }
 
   if (hasMissedAlert(evidence) && faultProof(evidence) === "confirmed") {
-    addReason(
-      "inconclusive",
+    addLimit(
       'No alert fired, so the runbook never started. If your fault causes no outage of the cluster, add `detection: { kind: "none", reason: "..." }` to the drill.',
     );
   }
 
   if (all("own-restart").some(({ hasHealed, isExpected }) => hasHealed && !isExpected)) {
-    addReason(
-      "inconclusive",
+    addLimit(
       "The runbook was not tested: the unit's Restart= healed the cluster before the first step. Choose a fault that needs the runbook, or set controls.selfHealing.",
     );
   }
 
   if (hasHealedAtLaterRestart(evidence)) {
-    addReason(
-      "inconclusive",
+    addLimit(
       "The runbook was not tested: it changed no member's process, data or settings, and the unit's Restart= healed the cluster. Choose a fault that needs the runbook, or set controls.selfHealing.",
     );
   }
@@ -186,19 +180,18 @@ function limitsOfRun(evidence: Evidence, outcomes: readonly Outcome[]): readonly
   const { runbook } = ledger.header;
   const [unreviewedLine] = runbook?.plan?.unreviewed ?? [];
   if (unreviewedLine !== undefined) {
-    addReason(
-      "inconclusive",
+    addLimit(
       `The runbook has text that you have not reviewed (${runbook?.file}:${unreviewedLine}), which may describe a step that did not run. Review it with \`drillbook read\`, then confirm it with --accept.`,
     );
   }
 
-  if (outcomes.length === 0) addReason("inconclusive", "No check ran, so the drill cannot pass.");
+  if (outcomes.length === 0) addLimit("No check ran, so the drill cannot pass.");
   const hasFault = spec.control.kind !== "no-fault" && spec.control.kind !== "recovery-only";
   if (hasFault && faultProof(evidence) !== "confirmed") {
-    addReason("inconclusive", describeUnconfirmedFault(evidence));
+    addLimit(describeUnconfirmedFault(evidence));
   }
   if (audit.totals.acknowledged === 0) {
-    addReason("inconclusive", "No write was acknowledged: data loss was not tested.");
+    addLimit("No write was acknowledged: data loss was not tested.");
   }
 
   if (hasManualIntervention(evidence)) reasons.push(MANUAL_INTERVENTION);

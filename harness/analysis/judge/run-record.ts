@@ -5,6 +5,7 @@ import { CONTROLS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../../
 import { figuresOf, timeAfterFaultMs, type Figures, type Recovery } from "./figures.ts";
 import type { Reason } from "./outcome.ts";
 import type { DrillResult } from "./result.ts";
+import { hasPassed } from "./severity.ts";
 
 const text = z.string();
 const ms = z.number();
@@ -195,10 +196,6 @@ function retryFactsOf(
     ...(excusedFailures.length > 0 && { excusedFailures }),
     ...(header?.earlierAttempts && { earlierAttempts: [...header.earlierAttempts] }),
   };
-}
-
-function hasPassed({ findings }: DrillResult, id: CheckId): boolean {
-  return findings.some(({ checkId, outcome }) => checkId === id && outcome === "passed");
 }
 
 /** A corrected runbook must pass, and not just skip, each check that the original one is expected to fail. */

@@ -49,6 +49,10 @@ export function sortBySeverity(findings: readonly Finding[]): readonly Finding[]
   return findings.toSorted((first, second) => rankOf(first) - rankOf(second));
 }
 
+export function hasPassed({ findings }: DrillResult, id: CheckId): boolean {
+  return findings.some(({ checkId, outcome }) => checkId === id && outcome === "passed");
+}
+
 export function isAboutLostData({ checkId }: Finding): boolean {
   return LOST_DATA.includes(checkId);
 }

@@ -1,7 +1,7 @@
 /** Works out what happened to every write on every member. The checks decide which results are acceptable. */
 import { emptiedAtMs } from "../changes/index.ts";
 import { entriesOf, type Ledger, type OperationEntry } from "../../ledger/index.ts";
-import { type Timeline } from "../measure/index.ts";
+import type { Timeline } from "../measure/index.ts";
 import { analyzeKeys, type KeyAnalysis, type Facts } from "./analyze-keys.ts";
 import type { EvidenceGap } from "./gaps.ts";
 import {

@@ -1,8 +1,8 @@
 /** Words the facts of a failure: the cluster's state, the steps that led there, and what to do. */
 import { docsPath, listOf } from "../../core/index.ts";
-import type { Cause, DrillResult, SourceLocation } from "../judge/index.ts";
+import { locationOfStep, type Cause, type DrillResult, type SourceLocation } from "../judge/index.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../../ledger/index.ts";
-import { locationOfStep, type FailedStep } from "./steps.ts";
+import type { FailedStep } from "./steps.ts";
 
 type FailureState = NonNullable<DrillResult["troubles"]>[number];
 

@@ -1,13 +1,13 @@
 /** The code frame of a verdict: the lines that caused the failure, and the line at which the runbook stopped. */
 import { listOf, unique } from "../../core/index.ts";
 import { lastWordsOf } from "../explain/index.ts";
-import { callingLineOf, type Cause, type DrillResult, type SourceLocation } from "../judge/index.ts";
+import { callingLineOf, locationOfStep, type Cause, type DrillResult, type SourceLocation } from "../judge/index.ts";
 import { entriesOf, hostName, isAddedByPlan, type Ledger } from "../../ledger/index.ts";
 import { describeQuote, stateBehindStop } from "./causes.ts";
 import { commandsOf, firstCommandOf } from "./commands.ts";
 import { escapeOutput } from "./escape.ts";
 import { plainLines } from "./plain-text.ts";
-import { failedStepOf, locationOfStep, stepOutcome, type FailedStep } from "./steps.ts";
+import { failedStepOf, stepOutcome, type FailedStep } from "./steps.ts";
 
 /** A line of the runbook, and the text to print below it. */
 interface Annotation extends SourceLocation {

@@ -1,13 +1,13 @@
 /** The sentence that opens a verdict. It states the result, or why there is none. */
 import { unique } from "../../core/index.ts";
-import { sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
+import { locationOfStep, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
 import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { describeFailure, describeStop, examplesOf, sentencesIn } from "./failure.ts";
 import { describeFigures } from "./figures.ts";
 import { OUTCOME_MEANING, toSentence } from "./format.ts";
 import { plainText, sentencesOf } from "./plain-text.ts";
 import { introduceSiteYaml } from "./site-entries.ts";
-import { describeLine, locationOfStep, type FailedStep } from "./steps.ts";
+import { describeLine, type FailedStep } from "./steps.ts";
 
 export interface Opening {
   readonly headline: string;

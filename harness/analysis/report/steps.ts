@@ -1,6 +1,6 @@
 /** Describes the steps of a runbook: how each ended, which failed, and how many ran as written. */
 import { plural, unique } from "../../core/index.ts";
-import type { SourceLocation } from "../judge/index.ts";
+import { locationOfStep, type SourceLocation } from "../judge/index.ts";
 import { entriesOf, hasSucceeded, hostName, isAddedByPlan, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { escapeOutput, keepLastChars } from "./escape.ts";
 import { UNKNOWN_TEXT } from "./format.ts";
@@ -64,12 +64,6 @@ export function failedStepOf(ledger: Ledger): FailedStep | null {
   const output = keepLastChars(lines.join("\n"), MAX_OUTPUT_CHARS);
   const location = locationOfStep(ledger, step);
   return { step, location, at: `${location.file}:${location.line}`, output };
-}
-
-/** Where the step's command is written: in the runbook, in a file that it uses, or in the plan. */
-export function locationOfStep({ header: { runbook } }: Ledger, { file, line, planLine }: StepEntry): SourceLocation {
-  if (planLine !== undefined) return { file: runbook?.plan?.file ?? "", line: planLine };
-  return { file: file ?? runbook?.file ?? "", line };
 }
 
 /** `line 7` in the runbook itself, and `FILE:7` in any other file. */

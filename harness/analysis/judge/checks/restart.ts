@@ -126,9 +126,8 @@ function restartFailure(evidence: Evidence, details: readonly string[]): CheckRe
   const method = restartMethod(evidence);
 
   const { application } = evidence.spec;
-  if (application === undefined) {
-    return failed(`The cluster did not survive the ${method} of its members.`, details, span);
-  }
+  const clusterFailure = failed(`The cluster did not survive the ${method} of its members.`, details, span);
+  if (application === undefined) return clusterFailure;
 
   const hasClusterFailed = evidence
     .all("restart")
@@ -139,9 +138,7 @@ function restartFailure(evidence: Evidence, details: readonly string[]): CheckRe
   }
 
   // The members are healthy, so Kubernetes' pods or Services have failed if the application answers.
-  if (readErrorAfterRestart(evidence) === undefined) {
-    return failed(`The cluster did not survive the ${method} of its members.`, details, span);
-  }
+  if (readErrorAfterRestart(evidence) === undefined) return clusterFailure;
 
   const summary = `The application ${application} has been down since the ${method}.`;
   return { ...failed(summary, details, span), failedPart: "application" };

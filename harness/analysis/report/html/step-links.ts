@@ -3,9 +3,9 @@ import type { Element } from "hast";
 import { h } from "hastscript";
 import { memoize } from "../../../core/index.ts";
 import { entriesOf, hostName, type Ledger, type StepEntry } from "../../../ledger/index.ts";
-import type { SourceLocation } from "../../judge/index.ts";
+import { locationOfStep, type SourceLocation } from "../../judge/index.ts";
 import { commandsOf } from "../commands.ts";
-import { describeLine, locationOfStep, stepOutcome } from "../steps.ts";
+import { describeLine, stepOutcome } from "../steps.ts";
 
 export type StartedStep = StepEntry & { readonly startMs: number };
 
