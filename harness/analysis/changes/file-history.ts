@@ -70,6 +70,11 @@ export function isWrite({ change }: FileChange): boolean {
   return change === "created" || change === "rewritten";
 }
 
+/** Equal for equal contents. Undefined if the change has left none, or they were not read. */
+export function digestAfter({ after }: FileChange): string | undefined {
+  return after?.digest ?? after?.sampleDigest;
+}
+
 /** The change that first wrote these contents, before any copies. */
 export function originOf(run: RecordedRun, write: FileChange): FileChange {
   const [source] = write.sameAs ?? [];
@@ -84,14 +89,13 @@ export function originOf(run: RecordedRun, write: FileChange): FileChange {
  * removal instead of a move. Returns the change that wrote the same contents at the old path.
  */
 function writeBeforeMove(run: RecordedRun, arrival: FileChange): FileChange | undefined {
-  const digestOf = ({ after }: FileChange): string | undefined => after?.digest ?? after?.sampleDigest;
-  if (digestOf(arrival) === undefined) return undefined;
+  if (digestAfter(arrival) === undefined) return undefined;
 
   const isRemovedBySameStep = ({ node, path }: FileChange): boolean =>
     removalOf(run, { node, path })?.steps.some((step) => arrival.steps.includes(step)) === true;
 
   return changesOn(run, arrival.node)
-    .filter((change) => isWrite(change) && digestOf(change) === digestOf(arrival))
+    .filter((change) => isWrite(change) && digestAfter(change) === digestAfter(arrival))
     .findLast(isRemovedBySameStep);
 }
 

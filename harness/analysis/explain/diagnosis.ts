@@ -42,3 +42,6 @@ export interface Diagnosis {
   /** The side effects that this diagnosis explains. Every other side effect is reported as a separate cause. */
   readonly sideEffects?: readonly Difference[];
 }
+
+/** The steps that led to a problem, and what they did. */
+export type Blame = Omit<Diagnosis, "fix" | "summary">;

@@ -9,8 +9,7 @@ import {
   type FileChange,
   type MemberState,
 } from "../../changes/index.ts";
-import type { StepEntry } from "../../../ledger/index.ts";
-import type { FailedRun } from "../diagnosis.ts";
+import type { Blame, FailedRun } from "../diagnosis.ts";
 import { stepsThatStarted, verbOfStart, type StartedMember } from "./members.ts";
 
 /** The file that defines a setting or, if none does, the file that defines the most settings. */
@@ -23,11 +22,6 @@ export function fileOfSetting({ settingFiles }: MemberState, name: string): stri
 /** What the steps did to the files of these settings. */
 export function editsOf(run: FailedRun, { node, settingFiles }: MemberState, atMs?: number): readonly FileChange[] {
   return settingFiles.flatMap(({ path }) => historyOf(run, { node, path, atMs }));
-}
-
-interface Blame {
-  readonly steps: readonly StepEntry[];
-  readonly action: string;
 }
 
 /**

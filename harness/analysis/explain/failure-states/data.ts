@@ -1,12 +1,12 @@
 /** A data directory that lacks its log, its database or both. */
 import { changesOn, dataDirectoryOf, removalOf, stepsOf, type FileChange } from "../../changes/index.ts";
 import { listHosts } from "../../../ledger/index.ts";
-import type { FailedRun } from "../diagnosis.ts";
+import type { Blame, FailedRun } from "../diagnosis.ts";
 import { describeChange } from "../facts/clues.ts";
 import { emptyFounders } from "../facts/cluster.ts";
 import { dataChangesIn, membersOf, startedMembers, type MemberFacts, type StartedMember } from "../facts/members.ts";
 import { ignoredFailures } from "../facts/steps.ts";
-import type { Blame, State } from "./state.ts";
+import type { State } from "./state.ts";
 
 export function dataMissing(run: FailedRun): readonly State[] {
   const states = [removedWhileRunning(run), startedOnPart(run) ?? startedEmpty(run)];

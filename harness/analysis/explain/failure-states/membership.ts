@@ -2,7 +2,7 @@
 import { recoveryEndMs, stepsOf } from "../../changes/index.ts";
 import { listOf, plural } from "../../../core/index.ts";
 import { entriesOf, hostName, listHosts, type ListedMember } from "../../../ledger/index.ts";
-import type { FailedRun } from "../diagnosis.ts";
+import type { Blame, FailedRun } from "../diagnosis.ts";
 import {
   advertisedPeerUrl,
   fitInOnePoll,
@@ -16,7 +16,7 @@ import { membersOf, oddOnesOut, type MemberFacts } from "../facts/members.ts";
 import { isOn } from "../facts/settings.ts";
 import { staysDownAtBoot } from "../facts/member-problems.ts";
 import { inOwnWords } from "./processes.ts";
-import type { Blame, State } from "./state.ts";
+import type { State } from "./state.ts";
 
 export function split(run: FailedRun): readonly State[] {
   const running = membersOf(run).filter(({ isRunning }) => isRunning);

@@ -1,4 +1,4 @@
-import type { Diagnosis } from "../diagnosis.ts";
+import type { Blame } from "../diagnosis.ts";
 import type { MemberFacts } from "../facts/members.ts";
 
 /** The failure states of a cluster, for any store. A state that can cause another is listed before it. */
@@ -14,8 +14,6 @@ export const STATE_IDS = [
 ] as const;
 
 export type StateId = (typeof STATE_IDS)[number];
-
-export type Blame = Omit<Diagnosis, "fix" | "summary">;
 
 /** What is wrong with some members when the recovery ends. It says nothing about the mistake behind it. */
 export interface State {

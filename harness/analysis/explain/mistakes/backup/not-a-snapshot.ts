@@ -1,4 +1,4 @@
-import { fileChanges, type FileChange } from "../../../changes/index.ts";
+import { digestAfter, fileChanges, type FileChange } from "../../../changes/index.ts";
 import { hostName, type Ledger, type StepEntry } from "../../../../ledger/index.ts";
 import { backupsOf } from "../../../measure/index.ts";
 import type { Mistake } from "../mistake.ts";
@@ -42,7 +42,7 @@ export const notASnapshot: Mistake = {
 /** The last change of the file that the step tried to restore. */
 function refusedFileOf(ledger: Ledger, step: StepEntry): FileChange | undefined {
   const path = [...step.outputTail.matchAll(RESTORED_FILE)].at(-1)?.[1];
-  const changes = fileChanges(ledger).filter((change) => change.path === path && digestOf(change) !== undefined);
+  const changes = fileChanges(ledger).filter((change) => change.path === path && digestAfter(change) !== undefined);
 
   // Over ssh, the step's machine is not that of the file.
   return changes.findLast(({ node }) => node === step.node) ?? changes.at(-1);
@@ -50,9 +50,5 @@ function refusedFileOf(ledger: Ledger, step: StepEntry): FileChange | undefined 
 
 /** The first file that had these contents. */
 function originOf(ledger: Ledger, file: FileChange): FileChange {
-  return fileChanges(ledger).find((change) => digestOf(change) === digestOf(file)) ?? file;
-}
-
-function digestOf({ after }: FileChange): string | undefined {
-  return after?.digest ?? after?.sampleDigest;
+  return fileChanges(ledger).find((change) => digestAfter(change) === digestAfter(file)) ?? file;
 }

@@ -1,5 +1,5 @@
-import { fileChanges } from "../../../changes/index.ts";
-import { entriesOf, hostName, type FileState, type Ledger, type StepEntry } from "../../../../ledger/index.ts";
+import { digestAfter, fileChanges } from "../../../changes/index.ts";
+import { entriesOf, hostName, type Ledger, type StepEntry } from "../../../../ledger/index.ts";
 import { arrivalOf, backupsOf, backupWrites, type UsableBackup } from "../../../measure/index.ts";
 import { startedMembers } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
@@ -44,17 +44,17 @@ export const olderBackup: Mistake = {
 
 /** The first step that copied the backup, or else the first that restored a data directory. */
 function stepsThatTook(ledger: Ledger, copies: readonly UsableBackup[]): readonly StepEntry[] {
-  const digestOf = (state: FileState | undefined): string | undefined => state?.digest ?? state?.sampleDigest;
-  const digests = new Set(copies.flatMap((file) => digestOf(arrivalOf(ledger, file)?.after) ?? []));
+  const arrivals = copies.flatMap((file) => arrivalOf(ledger, file) ?? []);
+  const digests = new Set(arrivals.flatMap((arrival) => digestAfter(arrival) ?? []));
 
   // An archive's database has the digest of the file that was packed.
   const firstRunWrites = backupWrites(ledger).filter(({ steps }) => steps.every(({ repeated }) => !repeated));
   const isRepeated = firstRunWrites.length < backupWrites(ledger).length;
-  const packedDigests = new Set(isRepeated ? firstRunWrites.flatMap(({ after }) => digestOf(after) ?? []) : []);
+  const packedDigests = new Set(isRepeated ? firstRunWrites.flatMap((write) => digestAfter(write) ?? []) : []);
 
   const changes = fileChanges(ledger).filter(({ steps }) => steps.some(({ part }) => part === "recovery"));
   const copy = changes.find(
-    ({ after, change }) => change !== "access" && digests.union(packedDigests).has(digestOf(after) ?? ""),
+    (change) => change.change !== "access" && digests.union(packedDigests).has(digestAfter(change) ?? ""),
   );
   const restore = changes.find(({ after, change }) => after?.type === "data" && change === "created");
   return (copy ?? restore)?.steps ?? [];

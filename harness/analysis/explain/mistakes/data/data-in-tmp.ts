@@ -1,10 +1,8 @@
-import { isBelow, stepsThatSet, type MemberState } from "../../../changes/index.ts";
+import { isEmptiedAtBoot, stepsThatSet, type MemberState } from "../../../changes/index.ts";
 import { listHosts } from "../../../../ledger/index.ts";
 import { hasRunItsCourse } from "../../facts/cluster.ts";
 import { startedMembers } from "../../facts/members.ts";
 import type { Mistake } from "../mistake.ts";
-
-const EMPTIED_AT_BOOT = ["/tmp", "/run", "/dev/shm"];
 
 export const dataInTmp: Mistake = {
   id: "data-in-tmp",
@@ -29,5 +27,5 @@ export const dataInTmp: Mistake = {
 };
 
 function isInTmp(state: MemberState | undefined): boolean {
-  return EMPTIED_AT_BOOT.some((folder) => isBelow(state?.data?.path ?? "", folder));
+  return isEmptiedAtBoot(`${state?.data?.path}/`);
 }

@@ -6,11 +6,12 @@ import {
   unrestoredNodes,
   type FileChange,
 } from "../../../changes/index.ts";
-import { entriesOf, listHosts } from "../../../../ledger/index.ts";
+import { listHosts } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { stoppedAtOutage } from "../../facts/cluster.ts";
 import {
   dataChangesIn,
+  isFaultTarget,
   manifestOf,
   membersOf,
   startedMembers,
@@ -77,15 +78,11 @@ function isLeftDown(run: FailedRun, member: MemberFacts): boolean {
 function hasData(run: FailedRun, member: MemberFacts): boolean {
   const folder = member.before?.data?.path ?? "";
   const change = dataChangesIn(run, member.node, folder).at(-1);
-  if (change === undefined) return !isTargetOfFault(run, member);
+  // The fault may have destroyed the data of its targets.
+  if (change === undefined) return !isFaultTarget(run, member);
 
   const isInFolder = change.after?.type === "data" && dataDirectoryOf(change.path) === folder;
   return isInFolder && change.removedFiles === undefined;
-}
-
-/** The fault may have destroyed such a member's data. */
-function isTargetOfFault({ ledger }: FailedRun, { node }: MemberFacts): boolean {
-  return entriesOf(ledger, "fault").some(({ targets }) => targets.includes(node));
 }
 
 /** A log is read once a second. */
