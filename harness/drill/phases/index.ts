@@ -5,8 +5,6 @@ export {
   k6,
   selectableMembersOf,
   runbookKindOf,
-  type DeclaredControls,
-  type Detection,
   type Drill,
   type DrillDefinition,
   type DrillSettings,
@@ -14,14 +12,7 @@ export {
   type Load,
   type WantedRunbook,
 } from "./drill.ts";
-export {
-  controlSpec,
-  ledgerHeader,
-  controlSkipReason,
-  toRunbookRecord,
-  type HeaderOptions,
-  type ObservedRecovery,
-} from "./spec.ts";
+export { controlSpec, ledgerHeader, controlSkipReason, toRunbookRecord, type ObservedRecovery } from "./spec.ts";
 export { runPhases, type RunPhasesOptions } from "./run-phases.ts";
 export { withWorkers } from "../observe/context.ts";
 export { watchServices } from "./services.ts";
@@ -29,7 +20,6 @@ export { settingsOf } from "./settings.ts";
 export { bindRunbook, drillPlan, runEnvOf } from "./bind-runbook.ts";
 export { bindCode, loadDrillCode } from "./bind-code.ts";
 export { defineCases, defineDrill, type DeclaredDrill } from "./define-drill.ts";
-export type { UserCheck, UserCheckContext } from "../observe/user-checks/user-check.ts";
 export { fetchHelpTexts, inspectLoad, refuseUnknownFlags } from "./preflight.ts";
 export { withSiteFiles } from "./site.ts";
 export type { Application, ApplicationContext } from "../observe/application/application.ts";

@@ -34,7 +34,7 @@ const ANSWERS: Readonly<Record<CommandRule, Answer>> = {
     topic: "answer",
     fix: 'If it is the backup, move its entry under "before", with "backup: true". If not, give it "skip" or "mayFail".',
   },
-  "unsaved-snapshot": { topic: "backup", fix: 'Add { snapshot: PATH, on: MACHINE } under "before".' },
+  "unsaved-snapshot": { topic: "answer", fix: 'Add { snapshot: PATH, on: MACHINE } under "before".' },
 };
 
 /** A command of the plan, as the checker takes it. */

@@ -5,17 +5,7 @@ import { excerpt } from "../markdown/blocks.ts";
 import type { PlanPath, RunbookSource } from "./plan-file.ts";
 
 /** What would settle a question. A `mistake` is in the plan itself. */
-type Topic =
-  | "answer"
-  | "backup"
-  | "block"
-  | "command"
-  | "machine"
-  | "mistake"
-  | "review"
-  | "rpo"
-  | "value"
-  | "variable";
+type Topic = "answer" | "command" | "machine" | "mistake" | "review" | "value" | "variable";
 
 interface Wording<Details> {
   readonly topic: Topic;
@@ -200,7 +190,7 @@ const WORDINGS = {
   ),
   "unmarked-backup": about("mistake", () => "Which entry takes the backup?", 'Add "backup: true" to it.'),
   "no-backup": about(
-    "backup",
+    "answer",
     () => "The drill needs a backup.",
     'Under "before" in the plan, add the block that takes your backup, or { snapshot: PATH, on: MACHINE }.',
   ),
@@ -215,7 +205,7 @@ const WORDINGS = {
     "Add the step that copies it. To try it anyway, add { command: snapshot restore, expect: success } below its block.",
   ),
   "no-loss-allowed": about(
-    "rpo",
+    "answer",
     () => "Restoring a backup loses the writes made after it, but the drill's RPO is 0s.",
     "Set your RPO in the plan, for example with promises: { rpo: 1h }.",
   ),
@@ -277,7 +267,7 @@ const WORDINGS = {
     'Add the fence to the runbook, or give the block\'s entry "run" or "skip".',
   ),
   "unplanned-block": about<Quote & { words: string; entry: string | undefined }>(
-    "block",
+    "answer",
     ({ quote }) => `The block "${quote}" is not in the plan.`,
     ({ entry, words }) =>
       `Add { block: ${JSON.stringify(words)}, on: MACHINE } ${entry === undefined ? 'at the start of "steps"' : `after the entry at ${entry}`}. To skip the block, write "skip: REASON" instead of "on".`,

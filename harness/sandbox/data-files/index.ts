@@ -9,8 +9,8 @@ export { highestIndexInFileNames } from "./dqlite/read.ts";
 export { splitClosedSegment } from "./dqlite/segments.ts";
 export { versionProblem } from "./etcd/backend.ts";
 export { readBackup, type BackupContents } from "./etcd/backup.ts";
-export type { FolderView, ViewedFile } from "./folder-view.ts";
-export { isDamaged, type InspectionFinding, type StoreKind, type StoreReport } from "./report.ts";
+export type { FolderView } from "./folder-view.ts";
+export { isDamaged, type InspectionFinding, type StoreReport } from "./report.ts";
 
 const FILE_NAME_PATTERNS = {
   dqlite: [/^metadata[12]$/, /^open-\d+$/, /^\d{16,20}-\d{16,20}$/, /^snapshot-\d+-\d+-\d+(\.meta)?$/],

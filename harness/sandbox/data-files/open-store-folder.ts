@@ -8,8 +8,6 @@ import type { FolderView, ViewedFile } from "./folder-view.ts";
 const MAX_DEPTH = 3;
 
 export interface OpenedFolder extends FolderView, Disposable {
-  /** The newest modification time; null for an empty folder. */
-  readonly writtenAtUnixMs: number | null;
   /** Returns the name of a file that changed since the folder was opened. A change means that the store is in use. */
   findChangedFile(): string | undefined;
 }
@@ -21,7 +19,6 @@ export function openStoreFolder(path: string, label: string): OpenedFolder {
   return {
     path: label,
     files: filesAtOpen.map(({ name, sizeBytes }) => ({ name, sizeBytes })),
-    writtenAtUnixMs: filesAtOpen.length === 0 ? null : Math.max(...filesAtOpen.map(({ changedAtMs }) => changedAtMs)),
     read(name, fromByte, lengthBytes) {
       const file = descriptorByFileName.get(name) ?? openReadOnly(join(path, name), `${label}/${name}`);
       descriptorByFileName.set(name, file);

@@ -3,13 +3,7 @@ export type * from "./substrate.ts";
 export type { Machine, Shell } from "./machine.ts";
 export type { Disk, FileStats } from "./disk/disk.ts";
 export { folderDisk } from "./disk/open-disk.ts";
-export {
-  engineEnvironment,
-  RUN_LABEL,
-  runDocker,
-  type EngineAddress,
-  type DockerNetwork,
-} from "./containers/engine.ts";
+export { engineEnvironment, RUN_LABEL, runDocker, type EngineAddress } from "./containers/engine.ts";
 export {
   capabilitiesNotInNamespaces,
   capabilitiesOfCommands,

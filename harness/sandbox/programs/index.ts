@@ -1,5 +1,5 @@
 /** Finds or builds external programs. */
-export { outputOf, runCommand, runAndCaptureOutput, inspectK6Script, type ProgramOutput } from "./command.ts";
+export { outputOf, runCommand, runAndCaptureOutput, inspectK6Script } from "./command.ts";
 export {
   BASE_IMAGE,
   builtImageReference,
@@ -24,7 +24,7 @@ export { inspectDocker, inspectTools, missingPrograms, type DockerReport, type T
 export { KUBERNETES } from "./families.ts";
 export { DEFAULT_KUBERNETES, etcdOfKubeadm, kindNodeImage, LOAD_BALANCER_IMAGE } from "./kind-versions.ts";
 export { IMAGES_DIR, localHost } from "./program.ts";
-export type { OwnProgram, ProgramSourceId, ResolvedProgram, ToolHost } from "./program.ts";
+export type { OwnProgram, ResolvedProgram, ToolHost } from "./program.ts";
 export {
   installedPrograms,
   programGroupOf,

@@ -2,7 +2,6 @@
 
 /** One `Key=value` of a unit or a drop-in. */
 export interface Directive {
-  readonly section: string;
   readonly key: string;
   readonly value: string;
   readonly file: string;
@@ -12,13 +11,10 @@ export interface Directive {
 /** Lists the directives of a unit or a drop-in. A line that ends with a backslash goes on below. */
 export function parseUnit(file: string, text: string): readonly Directive[] {
   const directives: Directive[] = [];
-  let section = "";
 
   for (const { content, line } of joinContinuedLines(text)) {
-    section = /^\[(.+)\]$/.exec(content)?.[1] ?? section;
-
     const [, key, value = ""] = /^([\w-]+)\s*=\s*(.*)$/.exec(content) ?? [];
-    if (key !== undefined) directives.push({ section, key, value, file, line });
+    if (key !== undefined) directives.push({ key, value, file, line });
   }
   return directives;
 }
