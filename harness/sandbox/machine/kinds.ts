@@ -118,9 +118,9 @@ async function findDocker(): Promise<HostSupport> {
 
       // The Dockerfiles of both images are in harness/sandbox/programs/images/.
       const base = await ensureImageBuilt(engine, nestedDocker ? "vm" : "node", options);
-      if (isImitation(base.reference)) imitatedImages.add(BASE_IMAGE);
+      if (isImitation(base)) imitatedImages.add(BASE_IMAGE);
 
-      const reference = await ensurePackageLayer(engine, base.reference, packages, options);
+      const reference = await ensurePackageLayer(engine, base, packages, options);
       const installed = await requirePackagesOfImage(engine, reference, packages, options);
       const id = (await imageId(engine, reference, options.signal)) ?? "";
 

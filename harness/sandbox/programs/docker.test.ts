@@ -13,7 +13,7 @@ const SILENT = { progress() {} };
 async function buildNodeImage(machine: FakeEngine, signal?: AbortSignal) {
   const progress: string[] = [];
   const options = { progress: (line: string) => void progress.push(line), signal };
-  return { ...(await ensureImageBuilt(await engineOf(machine), "node", options)), progress };
+  return { reference: await ensureImageBuilt(await engineOf(machine), "node", options), progress };
 }
 
 test.each<readonly [string, readonly string[], string | undefined, object]>([
@@ -36,7 +36,6 @@ test("builds an image once, and again when its Dockerfile changes", async () => 
   engine.addImageFile("node/Dockerfile", DOCKERFILE);
   const first = await buildNodeImage(engine);
   expect(first.reference).toMatch(/^drillbook\/node:[0-9a-f]{12}$/);
-  expect(first.id).toBe("sha256:built");
   expect(await buildNodeImage(engine)).toEqual({ ...first, progress: [] });
   expect(engine.calls().filter((call) => call.startsWith("build"))).toEqual([
     `build --tag ${first.reference} --network host --build-arg=BASE=debian:trixie-slim ${engine.imagesDir}/node`,

@@ -58,12 +58,6 @@ export async function dockerCommand(
   return runCommand(machine, client, args, { ...options, environment });
 }
 
-export interface DockerImage {
-  /** The image's name and tag in the engine. */
-  readonly reference: string;
-  readonly id: string;
-}
-
 /** Starts the name of an image that is built from a folder of harness/sandbox/programs/images/. */
 const OWN_IMAGE_PREFIX = "drillbook/";
 
@@ -134,37 +128,30 @@ export function builtImageReference(
 export async function ensureImage(engine: DockerEngine, image: string, options: ObtainOptions): Promise<string> {
   if (!image.startsWith(OWN_IMAGE_PREFIX)) return ensureImagePulled(engine, image, options);
 
-  const { reference } = await ensureImageBuilt(engine, image.slice(OWN_IMAGE_PREFIX.length), options);
-  return reference;
+  return ensureImageBuilt(engine, image.slice(OWN_IMAGE_PREFIX.length), options);
 }
 
 /**
  * Builds the image of a folder in harness/sandbox/programs/images/ if it is missing. `NAME@BASE` sets the Dockerfile's `ARG BASE`.
+ * @returns its name in the engine.
  * @throws DrillError `environment` if the pull of the base or the build fails.
  */
-export async function ensureImageBuilt(
-  engine: DockerEngine,
-  name: string,
-  options: ObtainOptions,
-): Promise<DockerImage> {
+export async function ensureImageBuilt(engine: DockerEngine, name: string, options: ObtainOptions): Promise<string> {
   const { progress, signal } = options;
   const { base, name: folderName } = splitBase(name);
   const folder = join(engine.machine.imagesDir, folderName);
 
   const plainReference = builtImageReference(OWN_IMAGE_PREFIX + name, engine.machine);
-  const plainId = await imageId(engine, plainReference, signal);
-  if (plainId !== undefined) return { reference: plainReference, id: plainId };
+  if ((await imageId(engine, plainReference, signal)) !== undefined) return plainReference;
 
   const localBase = await ensureImagePulled(engine, base, options);
   const reference = nameOnBase(plainReference, localBase);
-  const existingId = await imageId(engine, reference, signal);
-  if (existingId !== undefined) return { reference, id: existingId };
+  if ((await imageId(engine, reference, signal)) !== undefined) return reference;
 
   progress(`building ${reference}`);
   const build = { tag: reference, context: folder, flags: [`--build-arg=BASE=${localBase}`] };
   const { ok, stderr, stdout, error } = await buildOnlineImage(engine, build, { signal, timeoutMs: IMAGE_TIMEOUT_MS });
-  const id = ok ? await imageId(engine, reference, signal) : undefined;
-  if (id !== undefined) return { reference, id };
+  if (ok && (await imageId(engine, reference, signal)) !== undefined) return reference;
 
   // Docker's classic builder writes errors to both stdout and stderr.
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
