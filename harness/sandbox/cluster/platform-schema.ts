@@ -1,9 +1,8 @@
 /** Validates each field of a platform by itself. */
-import { accessSync, constants } from "node:fs";
 import { isAbsolute } from "node:path";
 import { z } from "zod";
 import { issuesOf, WHOLE_VERSION, type OptionSchemas } from "../../core/index.ts";
-import { ETCD_CONTAINER } from "../machine/index.ts";
+import { ETCD_CONTAINER, isExecutable } from "../machine/index.ts";
 import { STORES, type ClusterSettings } from "../store/index.ts";
 import type { Member, Platform } from "./platform.ts";
 
@@ -12,15 +11,6 @@ const name = z.string().regex(/^[a-z\d][a-z\d.-]{0,62}$/, "expected a name such 
 const path = z.string().regex(/^\//, "expected an absolute path.");
 const FUNCTION_SCHEMA = z.custom((value) => typeof value === "function", "expected a function.");
 const port = z.int().min(1).max(65_535);
-
-function isProgram(file: string | URL): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return true;
-  } catch {
-    return false;
-  }
-}
 
 /** Chooses the schema by the value's first known field, so that an error names the field and not the whole union. */
 function oneOf(shapes: readonly Record<string, z.ZodType>[], expected: string): z.ZodType {
@@ -42,7 +32,7 @@ const PROGRAM_SHAPES = [
         error: 'expected an absolute path, or new URL("NAME", import.meta.url).',
         abort: true,
       })
-      .refine(isProgram, "there is no such executable file."),
+      .refine(isExecutable, "there is no such executable file."),
   },
 ];
 

@@ -14,7 +14,6 @@ export {
 } from "./capabilities.ts";
 export { readProc } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";
-export { SYSTEM_PATH } from "./process/paths.ts";
 export { processState } from "./process/process-state.ts";
 export {
   openProcessSubstrate,
@@ -32,11 +31,13 @@ export * from "./process/private-folder.ts";
 export * from "./process/registry.ts";
 export { ownToolsVariables } from "./own-tools.ts";
 export {
+  isExecutable,
   privateEvidenceDirOf,
   runsFolder,
   runStateFolder,
   stateFolder,
   stateFolderPath,
+  SYSTEM_PATH,
   workDirOf,
 } from "./process/paths.ts";
 export { UNSET_LIST_VARIABLE, VARIABLES_FILE } from "./shell-driver.ts";

@@ -50,7 +50,7 @@ export function findOnSystemPath(command: string): string | null {
   return files.find(isExecutable) ?? null;
 }
 
-function isExecutable(file: string): boolean {
+export function isExecutable(file: string | URL): boolean {
   try {
     accessSync(file, constants.X_OK);
     return true;
