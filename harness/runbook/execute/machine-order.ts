@@ -1,5 +1,6 @@
 /** The orders in which a block or a script for several machines can run. */
 import { addAbortListener } from "node:events";
+import { settleAllOrThrow } from "../../sandbox/store/index.ts";
 import type { RunbookStep } from "../runbook.ts";
 
 /** The steps of one machine. */
@@ -12,7 +13,7 @@ export type AwaitWaiting<Step = RunbookStep> = (step: Step, signal: AbortSignal)
 
 /** Executes each machine's steps in order, and all machines at the same time. */
 export async function atOnce(lanes: readonly Lane[], execute: Execute): Promise<void> {
-  await awaitAll(
+  await settleAllOrThrow(
     lanes.map(async (lane) => {
       for (const step of lane) await execute(step);
     }),
@@ -50,7 +51,8 @@ export async function inTurn<Step>(
       if (begunCount < lane.length) rest.push(lane.slice(begunCount));
     }
   } finally {
-    await awaitAll(begunSteps);
+    // Let every machine end its step before an error closes the shells.
+    await settleAllOrThrow(begunSteps);
   }
 
   if (rest.length > 0) await inTurn(rest, execute, awaitWaiting);
@@ -93,12 +95,5 @@ async function waitsBefore(
     return isWaiting;
   } finally {
     watch.abort();
-  }
-}
-
-/** Lets every machine end its step before an error closes the shells. */
-async function awaitAll(steps: readonly Promise<void>[]): Promise<void> {
-  for (const result of await Promise.allSettled(steps)) {
-    if (result.status === "rejected") throw result.reason;
   }
 }
