@@ -1,6 +1,7 @@
 /** Refuses a malformed playbook by its text alone. Ansible finds the other mistakes, on the workstation. */
 import { isAlias, isMap, isNode, isScalar, isSeq, visit, type Document, type ErrorCode } from "yaml";
 import { badInput } from "../../core/index.ts";
+import { lineAt } from "../commands/split.ts";
 import { parseAnsibleYaml } from "./ansible-yaml.ts";
 
 /** A source location where the file is not a valid playbook. It is thrown, since nothing else can be checked then. */
@@ -19,8 +20,7 @@ export function parsePlaybook(file: string, source: string): ReturnType<typeof p
   const problem = firstProblem(document, text);
   if (problem === undefined) return { document, text };
 
-  const line = text.slice(0, problem.offset).split("\n").length;
-  throw badInput(`${file}:${line}: ${problem.message}`);
+  throw badInput(`${file}:${lineAt(text, problem.offset)}: ${problem.message}`);
 }
 
 function firstProblem(document: Document, text: string): ParseError | undefined {

@@ -92,7 +92,7 @@ function alwaysRuns(child: SyntaxNode, parent: SyntaxNode): boolean {
       return false;
     case "AndOr": {
       const index = parent.commands.findIndex((command) => command === child);
-      const followsCondition = parent.commands.slice(0, index).some((earlier) => isTest(earlier, parent));
+      const followsCondition = parent.commands.slice(0, index).some(isTest);
       return !followsCondition && !parent.operators.slice(0, index).includes("||");
     }
     default:
@@ -100,8 +100,7 @@ function alwaysRuns(child: SyntaxNode, parent: SyntaxNode): boolean {
   }
 }
 
-function isTest(node: SyntaxNode, parent: SyntaxNode): boolean {
-  if (parent.type === "Case") return node === parent.word;
+function isTest(node: SyntaxNode): boolean {
   if (node.type === "TestCommand" || node.type === "ArithmeticCommand") return true;
   return ["[", "test", "grep"].includes(programOf(node)) || lookedUpBy(node).length > 0;
 }

@@ -5,6 +5,7 @@ import { redact } from "../../core/index.ts";
 import type { RunbookCommand } from "../../ledger/index.ts";
 import type { CliSyntax } from "../../sandbox/store/index.ts";
 import type { Runbook, RunbookStep } from "../runbook.ts";
+import { lineAt } from "./split.ts";
 import { ELLIPSIS, readWord, type ParsedWord } from "./word.ts";
 
 /** The ledger's copy of a command is truncated to this length. */
@@ -34,7 +35,7 @@ export function readCommands(
     text: string,
     args: Pick<RunbookCommand, "program" | "words" | "parseError">,
   ): void => {
-    const line = step.line + countNewlines(step.text.slice(0, pos));
+    const line = step.line + lineAt(step.text, pos) - 1;
     commands.push({ step: step.id, line, text: truncateCommand(text), ...args });
   };
 
@@ -110,10 +111,6 @@ function unparsableCommand(reason: string): ParsedCommand {
 
 function mentionsProgram(text: string, program: string): boolean {
   return new RegExp(`(?<![\\w./-])(?:[\\w./-]*/)?${RegExp.escape(program)}(?![\\w./-])`).test(text);
-}
-
-function countNewlines(text: string): number {
-  return text.split("\n").length - 1;
 }
 
 function truncateCommand(text: string): string {
