@@ -37,3 +37,8 @@ export function anchorOf(heading: string): string {
 export function isInSection({ endLine, line: startLine }: Section, { line }: { readonly line: number }): boolean {
   return startLine <= line && line < endLine;
 }
+
+/** Leaves out each section that is inside another of the list. */
+export function outermostOf(sections: readonly Section[]): readonly Section[] {
+  return sections.filter((inner) => !sections.some((outer) => outer !== inner && isInSection(outer, inner)));
+}

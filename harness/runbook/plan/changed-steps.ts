@@ -2,7 +2,7 @@
 import { diff } from "node:util";
 import type { Block } from "../markdown/blocks.ts";
 import { isInSection, sectionsOf, type Section } from "../markdown/sections.ts";
-import { UNANSWERED, type PlanPath, type RunbookSource } from "./plan-file.ts";
+import { entryAt, UNANSWERED, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { unskippedBlocks } from "./skipped-text.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { digestsToCompare, isNavigationOrImage } from "./review.ts";
@@ -89,8 +89,7 @@ function entriesOf(
   const distinctPaths = new Map(paths.map((path) => [path.join(), path]));
 
   return [...distinctPaths.values()].flatMap((path) => {
-    const [list, index] = path;
-    const on = (list === "before" ? plan.before : plan.steps)?.[Number(index)]?.on;
+    const { on } = entryAt(plan, path);
     return on === undefined || on === UNANSWERED ? [] : [{ path, on }];
   });
 }

@@ -4,7 +4,7 @@ import { memoize } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import { isDiagnosticCommand } from "../commands/diagnostic.ts";
 import { blocksOf } from "../markdown/markdown.ts";
-import { type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
+import { entryAt, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { quoteOf } from "./quotes.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 
@@ -19,11 +19,8 @@ interface OwnEntry {
 const blocksIn = memoize(({ file, text }: RunbookSource) => blocksOf(text, file));
 
 export function ownEntryOf(planned: PlannedCommand, source: RunbookSource): OwnEntry {
-  const { plan } = source;
-
   const path = planned.commandPath ?? planned.path;
-  const entries = path[0] === "before" ? plan.before : plan.steps;
-  const entry = entries?.[Number(path[1])] ?? {};
+  const entry = entryAt(source.plan, path);
 
   const commands = blocksIn(source).find(({ line }) => line === planned.block)?.commands ?? [];
   const command = commands.find(({ line }) => line === planned.line);

@@ -199,6 +199,11 @@ export type PlanFile = z.infer<typeof PLAN>;
 /** A path in a plan, e.g. `["steps", 3, "on"]`. */
 export type PlanPath = readonly (string | number)[];
 
+/** The entry that a path leads to, or into. */
+export function entryAt(plan: PlanFile, [list, index]: PlanPath): Entry {
+  return (list === "before" ? plan.before : plan.steps)?.[Number(index)] ?? {};
+}
+
 /** The JSON Schema that is published in docs/. */
 export function planJsonSchema(): object {
   return z.toJSONSchema(PLAN);

@@ -1,7 +1,7 @@
 /** Finds the parts of a runbook that its plan skips. */
 import { isUnder, type Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
-import { isInSection, sectionsOf } from "../markdown/sections.ts";
+import { isInSection, outermostOf, sectionsOf } from "../markdown/sections.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { ask, locationIn, type Question } from "./question.ts";
@@ -39,9 +39,7 @@ export function checkSkippedSections(source: RunbookSource): Question[] {
     const title = name.split(" > ").at(-1) ?? "";
     const headings = named.filter((block) => isUnder(title, { ...block, headings: block.headings.slice(-1) }));
     const sections = sectionsOf(blocks).filter(({ line }) => headings.some((heading) => heading.line === line));
-    const outermost = sections.filter(
-      (inner) => !sections.some((outer) => outer !== inner && isInSection(outer, inner)),
-    );
+    const outermost = outermostOf(sections);
     if (outermost.length < 2) return [];
 
     const lines = outermost.map(({ line }) => line);

@@ -1,6 +1,6 @@
 /** Finds the sections that a plan skips, and their names under `skip`. */
 import type { Block } from "../markdown/blocks.ts";
-import { isInSection, sectionsOf, type Section } from "../markdown/sections.ts";
+import { isInSection, outermostOf, sectionsOf, type Section } from "../markdown/sections.ts";
 import { blocksOfSection } from "../plan/skipped-text.ts";
 
 /** The outermost sections that neither overlap a chosen section nor contain one of `keptBlocks`. */
@@ -14,11 +14,6 @@ export function sectionsOutside(
     [...chosen, ...keptBlocks].some((inner) => isInSection(section, inner));
 
   return outermostOf(sectionsOf(blocks).filter((section) => !isChosen(section) && !hasKeptText(section)));
-}
-
-/** Leaves out each section that is inside another of the list. */
-export function outermostOf(sections: readonly Section[]): readonly Section[] {
-  return sections.filter((inner) => !sections.some((outer) => outer !== inner && isInSection(outer, inner)));
 }
 
 /** The section's heading, or its anchor if the heading would also select other text. */

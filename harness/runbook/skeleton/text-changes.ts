@@ -3,14 +3,13 @@ import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, type Document } from "yaml";
 import { isUnder, sectionOf, type Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
-import { isInSection, sectionsOf } from "../markdown/sections.ts";
+import { isInSection, outermostOf, sectionsOf } from "../markdown/sections.ts";
 import type { ChangedStep } from "../plan/changed-steps.ts";
-import { parsePlan, UNANSWERED, type Entry, type RunbookSource } from "../plan/plan-file.ts";
+import { entryAt, parsePlan, UNANSWERED, type RunbookSource } from "../plan/plan-file.ts";
 import { buildPlan, type Plan } from "../plan/plan.ts";
 import { unskippedBlocks } from "../plan/skipped-text.ts";
-import type { Question } from "../plan/question.ts";
 import { formatPlan, parsePlanDocument, removeEntry, removeKey, toComment } from "./document.ts";
-import { outermostOf, skipNameOf } from "./sections.ts";
+import { skipNameOf } from "./sections.ts";
 
 /** Returns the plan's text with the digests of the prose as it stands. */
 export function acceptPlan(planText: string, { digests }: Plan): string {
@@ -112,13 +111,8 @@ function removeEntriesOfDeletedText(document: Document, source: RunbookSource): 
   );
 
   // From the end, so that the paths of the other entries stay valid.
-  for (const question of stale.toReversed()) {
-    const { run } = entryOf(question, source);
-    if (run === undefined) removeEntry(document, question.path ?? []);
+  for (const { path = [] } of stale.toReversed()) {
+    const { run } = entryAt(source.plan, path);
+    if (run === undefined) removeEntry(document, path);
   }
-}
-
-function entryOf({ path = [] }: Question, { plan }: RunbookSource): Entry {
-  const [list, index] = path;
-  return (list === "before" ? plan.before : plan.steps)?.[Number(index)] ?? {};
 }
