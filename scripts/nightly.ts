@@ -70,6 +70,17 @@ const KUBERNETES_CODE = [
   ":!*.test.ts",
 ];
 
+/** The quickest slow tests. On two cores, each takes under three minutes, and together they take about six. */
+const SLOW_TESTS_IN_CI = [
+  "harness/cli/read/malformed-runbooks.slow.test.ts",
+  "harness/drill/fault/arm-fault.slow.test.ts",
+  "harness/drill/fault/catalogue/machines/fill-disk.slow.test.ts",
+  "harness/drill/observe/data/generated-data.slow.test.ts",
+  "harness/drill/observe/machines/probes.slow.test.ts",
+  "harness/runbook/execute/hard-steps.slow.test.ts",
+  "harness/runner/run-drill.slow.test.ts",
+];
+
 const KIND_DRILL = "deckhouse-quota-full";
 /** CI must not pay for a build of Kubernetes. conda-forge has this version, and the nightly run has the default. */
 const KUBERNETES_IN_CI = "1.34";
@@ -234,7 +245,7 @@ function selectedSlices(slices: readonly Slice[], cases: readonly ListedCase[]):
   return options.kubernetes === "" ? stalest : stalest.map((slice) => onKubernetes(slice, options.kubernetes));
 }
 
-/** The fixed set of drills, and a drill on kind if its code has changed. */
+/** The fixed set of drills and slow tests, and a drill on kind if its code has changed. */
 async function slicesForCi(slices: readonly Slice[], cases: readonly ListedCase[]): Promise<readonly Slice[]> {
   const names = Object.values(STARTER_DRILLS);
 
@@ -252,9 +263,11 @@ async function slicesForCi(slices: readonly Slice[], cases: readonly ListedCase[
   else console.log(`Skipped: a drill on kind. Its code has not changed since its last run, at ${lastCommit}.`);
 
   console.log(
-    `Skipped: the slow tests, and all drills but ${names.join(", ")}. \`npm run nightly\` runs them; see ${TABLE_FILE}.`,
+    `Skipped: all slow tests but the ${SLOW_TESTS_IN_CI.length} quickest, and all drills but ${names.join(", ")}. \`npm run nightly\` runs them; see ${TABLE_FILE}.`,
   );
-  return slicesFor(names, slices, cases).map((slice) => onKubernetes(slice, KUBERNETES_IN_CI));
+
+  const rows = [...names, ...SLOW_TESTS_IN_CI];
+  return slicesFor(rows, slices, cases).map((slice) => onKubernetes(slice, KUBERNETES_IN_CI));
 }
 
 /** Provides a Docker engine and images if the slice needs them. Returns why the slice cannot run, or null. */

@@ -74,9 +74,9 @@ export function rowsOfNight(slices: readonly Slice[], cases: readonly ListedCase
 
   const drillIds = cases.map(({ drillId }) => drillId);
   const idsByScenario = [...Map.groupBy(drillIds, scenarioOf).values()];
-  const idsOfOtherNights = idsByScenario.flatMap((ids) => ids.toSpliced(day % ids.length, 1));
+  const idsOfOtherNights = new Set(idsByScenario.flatMap((ids) => ids.toSpliced(day % ids.length, 1)));
 
-  return slices.flatMap(({ rows }) => rows).filter((row) => !idsOfOtherNights.includes(row));
+  return slices.flatMap(({ rows }) => rows).filter((row) => !idsOfOtherNights.has(row));
 }
 
 /** The slices that run exactly these rows. Cases from parts of numbered slices get new slices, named by their cases. */

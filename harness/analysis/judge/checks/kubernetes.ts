@@ -85,8 +85,8 @@ const HELD_TOO_LATE =
 function explainEviction(pods: readonly { readonly node: string }[], { all }: Evidence): string {
   const delay = "Kubernetes evicts such pods only after a delay, by default five minutes.";
 
-  const targets = all("fault").flatMap((fault) => fault.targets);
-  const wereAllHit = pods.every(({ node }) => targets.includes(node));
+  const targets = new Set(all("fault").flatMap((fault) => fault.targets));
+  const wereAllHit = pods.every(({ node }) => targets.has(node));
   return wereAllHit ? `${delay} If a node is gone for good, delete its Node in the runbook.` : delay;
 }
 
