@@ -126,7 +126,7 @@ test.for(backups)("takes the backup of %s in a preparation step", ([, drill, fil
 test.for(backups)("asks for a backup if the runbook of %s takes none", ([, drill]) => {
   const source = readSource(fileURLToPath(new URL("etcd/quorum-loss/runbook.md", import.meta.url)), basename);
   const { questions } = drillPlan(drill, source, runEnvOf(drill));
-  expect(questions.map(({ topic }) => topic)).toContain("backup");
+  expect(questions.map(({ rule }) => rule)).toContain("no-backup");
 });
 
 describe.each(runbooks)("%s", (file) => {

@@ -247,7 +247,8 @@ test("counts paused writes as downtime, and not as unknown writes", () => {
     LATE_WRITES.includes(write.sentAtMs) ? { ...write, outcome: "paused", error: "scaled to 0" } : write,
   );
 
-  expect(judge(ledger).measurements.application).toMatchObject({ unknown: 0, downtime: { totalMs: 400 } });
+  // The next write is sent after 400 ms, and answered 10 ms later.
+  expect(judge(ledger).measurements.application).toMatchObject({ unknown: 0, downtime: { totalMs: 410 } });
 });
 
 test("gives no downtime if no write was sent to the application", () => {
