@@ -70,15 +70,23 @@ const KUBERNETES_CODE = [
   ":!*.test.ts",
 ];
 
-/** The quickest slow tests. On two cores, each takes under three minutes, and together they take about six. */
+/** The quickest slow tests. On two cores, each takes under a minute, and together they take about six. */
 const SLOW_TESTS_IN_CI = [
-  "harness/cli/read/malformed-runbooks.slow.test.ts",
+  "harness/cli/init/first-run.slow.test.ts",
+  "harness/cli/inspect-backup.slow.test.ts",
   "harness/drill/fault/arm-fault.slow.test.ts",
   "harness/drill/fault/catalogue/machines/fill-disk.slow.test.ts",
   "harness/drill/observe/data/generated-data.slow.test.ts",
   "harness/drill/observe/machines/probes.slow.test.ts",
+  "harness/drill/phases/missing-dependencies.slow.test.ts",
   "harness/runbook/execute/hard-steps.slow.test.ts",
-  "harness/runner/run-drill.slow.test.ts",
+  "harness/sandbox/data-files/dqlite.slow.test.ts",
+  "harness/sandbox/data-files/dqlite-damage.slow.test.ts",
+  "harness/sandbox/data-files/etcd.slow.test.ts",
+  "harness/sandbox/data-files/etcd/damage.slow.test.ts",
+  "harness/sandbox/data-files/trial-restore.slow.test.ts",
+  "harness/sandbox/site/capture/runbook.slow.test.ts",
+  "harness/sandbox/store/dqlite/dqlite.slow.test.ts",
 ];
 
 const KIND_DRILL = "deckhouse-quota-full";

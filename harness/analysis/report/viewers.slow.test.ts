@@ -132,10 +132,7 @@ test.for([true, false])(
     expect(await panel.innerText()).toMatch(/exit 1[^]*systemctl start etcd[^]*no answer/);
     expect(await panel.locator(".log").innerText()).toContain(DECISIVE_LINE);
 
-    await page
-      .locator("#failure")
-      .getByRole("link", { name: /^log of .*n1/ })
-      .click();
+    await page.locator("#failure").getByRole("link", { name: "log of etcd-2" }).click();
     const line = page.locator("#logs li:target");
     expect(await line.innerText()).toContain(DECISIVE_LINE);
     expect((await line.boundingBox())?.y).toSatisfy((y: number) => y >= 0 && y < 720);
@@ -164,7 +161,7 @@ test("filters the log by machine, level and text, until a link needs a hidden li
   await page.getByLabel("Text").fill("READY to serve");
   expect(await shown(4)).toEqual(["ready"]);
 
-  await page.getByRole("link", { name: /^log of .*n1/ }).click();
+  await page.getByRole("link", { name: "log of etcd-2" }).click();
   expect(await page.locator("#logs li:target").isVisible()).toBe(true);
 });
 

@@ -35,6 +35,7 @@ test.for([
   { feature: "an outdented string", text: '  name: "a\n  b"' },
   { feature: "an outdented list", text: "  tags: [\n  a,\n  b\n  ]" },
   { feature: "tags and aliases", text: "  name: !unsafe a\n  tasks: &tasks [debug: ]\n  handlers: *tasks" },
+  { feature: "a merge key", text: "  tasks:\n    - &first { debug: }\n    - <<: *first" },
   { feature: "a map in place of a text", text: "  tasks: [{ debug: , until: { toString: 1 } }]" },
 ])("leaves a playbook with $feature to Ansible", ({ text }) => {
   expect(readPlaybook(`- hosts: all\n${text}`).plays).toMatchObject([{ hosts: "all" }]);

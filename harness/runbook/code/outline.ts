@@ -155,7 +155,7 @@ function hostsOf(fields: OutlineItem["fields"]): string | undefined {
 
 function scriptLineOf(task: Node, text: string): number | undefined {
   const pairs = isMap(task) ? task.items : [];
-  const args = pairs.find(({ key }) => isScalar(key) && moduleOf(textOf(key.value)) === "shell")?.value;
+  const args = pairs.find(({ key }) => isScalar(key) && moduleOf(String(key.value)) === "shell")?.value;
   const script = isMap(args) ? args.get("cmd", true) : args;
 
   return isScalar(script) && script.type === "BLOCK_LITERAL" ? lineAt(text, script.range?.[0] ?? 0) + 1 : undefined;
