@@ -2,7 +2,7 @@
 import { expect, vi } from "vitest";
 import { test, type Laptop } from "../../../fixtures/image/laptop.ts";
 import { CTRL_C } from "../../../fixtures/live/real-terminal.ts";
-import { examplesOf, isUndecided, sampleLinesOf } from "../../../fixtures/live/user-project.ts";
+import { commandToFillInPlan, examplesOf, isUndecided, sampleLinesOf } from "../../../fixtures/live/user-project.ts";
 
 vi.setConfig({ testTimeout: 900_000 });
 
@@ -53,7 +53,8 @@ test.for([
   const [, init = "", accept = "", run = "", breakAndRun = ""] = examplesOf(TUTORIAL, "sh");
   const follow = async (commands: string) => laptop.shell(`${setup}\n${commands}`);
   await laptop.shell("rm -rf drills restore.*");
-  expect(await follow(`${init}\n${accept}`)).toMatchObject({ exitCode: 0 });
+  const fillInPlan = commandToFillInPlan(TUTORIAL, "restore.plan.yaml");
+  expect(await follow(`${init}\n${fillInPlan}\n${accept}`)).toMatchObject({ exitCode: 0 });
 
   const sound = await follow(run);
   if (isUndecided(sound.all)) skip(sound.all.slice(-1000));

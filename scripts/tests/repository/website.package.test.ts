@@ -77,7 +77,7 @@ test("opens the section that contains a search term", async (context) => {
   await page.waitForFunction("document.querySelector('#app').__vue_app__ !== undefined");
 
   await page.getByRole("button", { name: "Search" }).click();
-  await page.getByRole("searchbox").fill("loginctl");
+  await page.getByRole("searchbox").fill("uidmap");
   await page.getByRole("link", { name: "As an ordinary user" }).click();
   await page.getByRole("heading", { level: 1, name: "Host requirements" }).waitFor();
 
