@@ -16,6 +16,7 @@ const ARGUMENTS: Readonly<Record<string, readonly string[]>> = {
   rto: ["own", "--objective=1m"],
   merge: ["drills/own", "--out=merged"],
   clean: ["--reports-older-than=1d"],
+  complete: ["bash"],
 };
 
 const RUNBOOK_BY_DRILL = { another: "../../old/restore.md", restore: "../../other.md", own: "../../restore.md" };
