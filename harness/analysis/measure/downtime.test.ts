@@ -27,7 +27,7 @@ test.for([
   expect(measure(requests(pattern).toReversed())?.application).toEqual(downtime);
 });
 
-test("ends an outage at the first answer, and not when its request was sent", () => {
+test("counts downtime until the first successful response arrives", () => {
   const slow = { kind: "application-probe", sentAtMs: 2000, atMs: 3900, ok: true } as const;
   const quick = { ...slow, sentAtMs: 3000, atMs: 3200 };
 

@@ -14,7 +14,7 @@ test("shows control characters as code points", () => {
   expect(escapeLine("a\nb\tc\r")).toBe("a\\nb\\tc\\u{d}");
 });
 
-test("escapes invisible tags, and what XML forbids", () => {
+test("escapes Unicode tag characters, and characters that XML forbids", () => {
   expect(escapeControls("a\u{e0041}\uffff")).toBe("a\\u{e0041}\\u{ffff}");
 });
 

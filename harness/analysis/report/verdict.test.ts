@@ -38,7 +38,7 @@ test("shows the result of a pass, and its limits in labelled rows", async () => 
   `);
 });
 
-test("names the file in a help if the command is not in the runbook itself", async () => {
+test("names the file in the help line if the blamed command is outside the runbook", async () => {
   const ledger = mapEntries(await readRecording("drop-in-not-loaded"), "step", (step) =>
     step.line === 10 ? { ...step, file: "lib.sh" } : step,
   );

@@ -81,7 +81,10 @@ const LAST_TRIES_MS = 15_000;
 const HELD_TOO_LATE =
   "The check succeeded only after new writes had raised the restored datastore's revision above its old value. With an older backup, that can take hours. Restore with a revision bump.";
 
-/** A node that the fault has not hit can be unreachable too, for example while its API server is down. It must stay. */
+/**
+ * Advises deleting a Node only if the fault has hit its machine. A healthy node can be unreachable too, for example while
+ * its API server is down.
+ */
 function explainEviction(pods: readonly { readonly node: string }[], { all }: Evidence): string {
   const delay = "Kubernetes evicts such pods only after a delay, by default five minutes.";
 
