@@ -11,6 +11,7 @@ const SETTING_NAME = /(?<!\S)--?[a-z][a-z\d-]*|^ETCD_\w+|^ *[a-z-]+(?=:\s)/gm;
 /** Words of etcd, systemd, ssh and the kubelet whose meaning the judge needs. */
 const SYSTEM_WORDS = [
   "true false t f null info zap new existing http https",
+  "NOSPACE CORRUPT",
   "root service timer RuntimeMaxUSec RestartPreventExitStatus",
   "dev shm run tmp member",
   "usage available command commands subcommand deprecated compact compaction",

@@ -2,8 +2,8 @@ import { mkdtempDisposableSync, readdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { filtered } from "../../fixtures/ledgers/filtered.ts";
+import { AT, healthyLedger, patchStatuses } from "../../fixtures/ledgers/build.ts";
+import { filtered, outcomesOf } from "../../fixtures/ledgers/filtered.ts";
 import { samplesOf } from "../../fixtures/ledgers/from-schema.ts";
 import { writeRunFiles } from "../runner/results/stored-run.ts";
 import { KnownSecrets } from "../core/index.ts";
@@ -82,6 +82,14 @@ test("keeps the runbook's line numbers, and counts its secrets", () => {
     text: "[secret left out: private key]\n\n\nexport TOKEN=[secret left out: named a secret]\n",
     redactions: 2,
   });
+});
+
+test.for(["NOSPACE", "CORRUPT"])("keeps the alarm %s visible to the judge if that word is a secret", (alarm) => {
+  const alarmed = patchStatuses(healthy, (status) => ({ ...status, alarms: [alarm] }), AT.marker);
+
+  const ledger = filtered(alarmed, { hidesData: false, secrets: [alarm] });
+
+  expect(outcomesOf(ledger)["no-alarm"]).toBe("failed");
 });
 
 describe("a start command", () => {
