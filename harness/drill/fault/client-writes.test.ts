@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { fakeCluster } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { instantRun } from "../../../fixtures/in-memory/instant-run.ts";
+import { seededRandom, type RunContext } from "../../core/index.ts";
 import type { LedgerEntry, LedgerFeed, OperationEntry } from "../../ledger/index.ts";
 import type { StoreClient } from "../../sandbox/store/index.ts";
 import { countWorkloadWrites, waitForPuts, writeFillerData } from "./client-writes.ts";
@@ -55,6 +55,19 @@ test("counts nothing without a workload", () => {
   using writes = countWorkloadWrites(undefined);
   expect([writes.hasWorkload, writes.putsAfter(0n)]).toEqual([false, 0]);
 });
+
+/** A run in which sleeping takes no real time. */
+function instantRun(): RunContext {
+  let nowMs = 0;
+  return {
+    runId: "run",
+    clock: { baseInstantNs: 0n, nowMs: () => nowMs, sleep: async (ms) => void (nowMs += ms) },
+    random: seededRandom(1),
+    signal: new AbortController().signal,
+    workDir: "",
+    evidenceDir: "",
+  };
+}
 
 const SLOW_WRITE_MS = 10_000;
 

@@ -72,20 +72,10 @@ export const replyTimeoutOf = (when: ProbeContext["when"]): { readonly timeoutMs
 
 /** Checks that the member is reachable but does not acknowledge a write. */
 export async function rejectsWrites({ name }: ClusterNode, { cluster, run, when }: ProbeContext): Promise<Observation> {
-  const { timeoutMs } = replyTimeoutOf(when);
-  await using client = cluster.openClient(name, { timeoutMs });
+  await using client = cluster.openClient(name, { ...replyTimeoutOf(when), resendsAfterCollision: true });
+  const attempt = await client.put(PROBE_KEY, `${run.runId}/${when}`);
 
-  // Before the fault, one failed write is no symptom. dqlite rejects it at once if the workload holds the write lock.
-  const retryForMs = when === "before" ? timeoutMs : 0;
-  let lastResult: Observation = { seen: null, detail: "" };
-
-  await waitUntil(run, retryForMs, async () => {
-    const attempt = await client.put(PROBE_KEY, `${run.runId}/${when}`);
-    lastResult = observeNotAcknowledged(attempt, `a write through ${hostNameOf(run, name)}`);
-    return lastResult.seen !== true;
-  });
-
-  return lastResult;
+  return observeNotAcknowledged(attempt, `a write through ${hostNameOf(run, name)}`);
 }
 
 /** Checks for quorum loss: the first member that is not a target must be reachable, but fail to acknowledge a write. */

@@ -109,15 +109,15 @@ export interface CliSyntax {
   readonly programs: Readonly<Record<string, CommandLineStyle>>;
 }
 
-/** The clients of one cluster. Methods never retry, and never throw for an unreachable member. */
+/** The clients of one cluster. Methods do not retry by default, and never throw for an unreachable member. */
 export interface StoreConnection extends AsyncDisposable {
   readonly nodes: readonly ClusterNode[];
   /** Calls the API server on this node as an administrator. Undefined unless the workload writes objects. */
   readonly callApi?: ((node: string, request: ApiRequest) => Promise<ApiReply>) | undefined;
   /** Opens a client with its own connections to one member, or to the API server on that member's host. */
-  openClient(node: string, options: { readonly timeoutMs: number }): StoreClient;
+  openClient(node: string, options: ClientOptions): StoreClient;
   /** Opens a client straight to a member. Null unless there is a Kubernetes API server that can be bypassed. */
-  readonly openMemberClient: ((node: string, options: { readonly timeoutMs: number }) => StoreClient) | null;
+  readonly openMemberClient: ((node: string, options: ClientOptions) => StoreClient) | null;
   /** Returns what the thread that probes availability needs to connect to a node. Null for the tests' fake cluster. */
   probeAccess(node: string): ProbeAccess | null;
   /** The watch API, or null if the store has none. */
@@ -279,6 +279,17 @@ export interface ClusterNode extends Machine {
   readonly machine: NodeDriver;
 }
 
+export interface ClientOptions {
+  /** The timeout for each request. */
+  readonly timeoutMs: number;
+  /**
+   * Sends a write again, within its timeout, if another write of Drillbook's has locked it out, which only happens on
+   * dqlite. Use it only for probes: a collision says nothing about the cluster, and nobody counts their writes.
+   * Default: false.
+   */
+  readonly resendsAfterCollision?: boolean;
+}
+
 export interface StatusOptions {
   readonly timeoutMs: number;
   readonly hashAtRevision?: string;
@@ -314,7 +325,7 @@ export interface ScanResult {
   readonly stateHash: StateHash | null;
 }
 
-/** A client of the store, pinned to one member. It never retries an operation. */
+/** A client of the store, pinned to one member. It retries nothing, unless `resendsAfterCollision` is set. */
 export interface StoreClient extends AsyncDisposable {
   put(key: string, value: string): Promise<Attempt>;
   /** Deletes a key, if the store supports that. Deleting a missing key is acknowledged, or refused as `not-there`. */

@@ -1,6 +1,6 @@
 /** HTTP client for `dqlite-demo`. */
 import { setTimeout } from "node:timers/promises";
-import type { Attempt, StoreClient } from "../store.ts";
+import type { Attempt, ClientOptions, StoreClient } from "../store.ts";
 import {
   acknowledged,
   classify,
@@ -13,16 +13,10 @@ import {
 import { openHttp, type HttpExchange } from "./http.ts";
 import type { WriteLock } from "./write-lock.ts";
 
-export interface DqliteClientOptions {
+export interface DqliteClientOptions extends ClientOptions {
   readonly clientUrl: string;
-  /** The timeout per request, including the wait for `lock`, which allows only one write at a time. */
-  readonly timeoutMs: number;
+  /** Allows only one write at a time. The wait for it counts toward `timeoutMs`. */
   readonly lock: WriteLock;
-  /**
-   * Sends a write again, within its timeout, if another write of ours has locked it out. Only for probes: a collision
-   * says nothing about the cluster, and nobody counts their writes.
-   */
-  readonly resendsAfterCollision?: boolean;
   /** Reads a key from the member's own copy of the database, without asking the leader. */
   readonly readLocal: StoreClient["getLocal"];
 }

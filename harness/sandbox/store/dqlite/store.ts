@@ -94,9 +94,9 @@ async function connect({ nodes, run }: ConnectOptions): Promise<StoreConnection>
 
   return {
     nodes,
-    openClient: (node, { timeoutMs }) => {
-      const getLocal = async (key: string): Promise<Attempt> => readLocal(targetOf(node), key, timeoutMs);
-      return dqliteClient({ clientUrl: nodeOf(node).clientUrl, timeoutMs, lock, readLocal: getLocal });
+    openClient: (node, options) => {
+      const getLocal = async (key: string): Promise<Attempt> => readLocal(targetOf(node), key, options.timeoutMs);
+      return dqliteClient({ ...options, clientUrl: nodeOf(node).clientUrl, lock, readLocal: getLocal });
     },
     openMemberClient: null,
     probeAccess: (node) => ({ kind: "dqlite", clientUrl: nodeOf(node).clientUrl, lock: lock.shared }),
