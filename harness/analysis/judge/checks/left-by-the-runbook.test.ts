@@ -792,7 +792,13 @@ test("leaves every-member-writes inconclusive when the cluster is not steady aft
   const notSteady = mapEntries(healthy, "restart", (entry): RestartEntry =>
     entry.event === "steady-again" ? { ...entry, event: "not-steady", node: "n3" } : entry,
   );
-  expect(findingOf(notSteady, "every-member-writes").outcome).toBe("inconclusive");
+
+  const finding = findingOf(notSteady, "every-member-writes");
+
+  expect(finding.outcome).toBe("inconclusive");
+  expect(finding.details).toContain(
+    "after the restart: n3: its writes were not checked, because Drillbook had not confirmed a healthy cluster",
+  );
 });
 
 test.for([

@@ -91,7 +91,10 @@ function judgeUnsteadyRestart(evidence: Evidence, gaveUpAtMs: number): CheckResu
   if (idFailure !== null) return idFailure;
   if (ongoingProblems.length > 0) return restartFailure(evidence, details);
 
-  return inconclusive("It is not known whether the cluster became healthy after the restart: no probe was failing.", [
+  const summary =
+    "It is not known whether the cluster became healthy after the restart: no probe was failing when Drillbook stopped waiting.";
+
+  return inconclusive(summary, [
     ...events,
     ...(postRestartHealth?.status.problems ?? ["the ledger does not show that a member was restarted"]),
   ]);

@@ -219,6 +219,11 @@ interface NodeWriteResult {
 }
 
 function judgeNodeWrites({ all, spec }: Evidence, node: string, { fromMs, untilMs }: Span): NodeWriteResult {
+  if (fromMs === Infinity) {
+    const detail = "its writes were not checked, because Drillbook had not confirmed a healthy cluster";
+    return { verdict: "unknown", detail };
+  }
+
   const exit = all("process").find(
     (entry) =>
       entry.node === node &&
