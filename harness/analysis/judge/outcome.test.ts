@@ -59,9 +59,27 @@ test.each(["steady-before-fault", "fault-confirmed"] as const)(
   (id) => {
     const ledger = MUTANTS[id].plant(baselineLedger(id));
     expect(findingOf(ledger, id).outcome).toBe("inconclusive");
-    expect(findingOf(overloaded(ledger), id).reason).toBe("host-overloaded");
+
+    const finding = findingOf(overloaded(ledger), id);
+    expect(finding.reason).toBe("host-overloaded");
+    expect(finding.summary).toMatch(/the host was overloaded.*fewer parallel jobs/);
   },
 );
+
+test("names an overload only if it came while Drillbook waited for a healthy cluster after the restart", () => {
+  const ledger = mapEntries(healthyLedger(), "restart", (entry): EntryOf<"restart"> =>
+    entry.event === "steady-again" ? { ...entry, event: "not-steady" } : entry,
+  );
+  const overloadedBeforeFault = overloaded(ledger, ({ atMs }) => atMs < AT.injecting);
+  const overloadedAfterRestart = overloaded(ledger, ({ atMs }) => atMs > AT.allRestarted);
+
+  expect(findingOf(overloadedBeforeFault, "survives-rolling-restart").summary).not.toContain("overloaded");
+  expect(findingOf(overloadedAfterRestart, "survives-rolling-restart")).toMatchObject({
+    outcome: "inconclusive",
+    reason: "host-overloaded",
+    summary: expect.stringContaining("the host was overloaded"),
+  });
+});
 
 test("calls the recovery time noisy only beyond MAX_CPU_WAIT_MS", () => {
   const busy = mapEntries(healthyLedger(), "processor-wait", (entry) => ({

@@ -60,8 +60,12 @@ export function decideOutcome(evidence: Evidence, checkOutcomes: readonly Outcom
 export function applyExcuses(evidence: Evidence, checkId: CheckId, checked: CheckResult): CheckResult {
   const { period, isProven: _isProven, ...result } = checked;
   if (result.outcome === "inconclusive") {
-    const noise = period && (describeNoise(evidence, period) ?? findPoorWarmUp(evidence));
-    return noise === undefined ? result : { ...result, reason: "host-overloaded" };
+    const noise = period && (describeNoise(evidence, period) ?? findPoorWarmUp(evidence)?.text);
+    if (noise === undefined) return result;
+
+    // An excused result already says how slow the host was.
+    const summary = result.isExcused ? result.summary : `${result.summary} Possible cause: ${noise}.`;
+    return { ...result, reason: "host-overloaded", summary };
   }
 
   // An overload can also fake a pass: a control run passes if the cluster stays down.

@@ -1,6 +1,6 @@
 /** Checks for problems that show only at a member's next start: a leftover flag, or data at odds with its Raft log. */
 import { hostName, listHosts, type EntryOf } from "../../../ledger/index.ts";
-import { healthAfterRestart, statusOf } from "../../measure/index.ts";
+import { healthAfterRestart, statusOf, type Span } from "../../measure/index.ts";
 import { readErrorAfterRestart } from "../application-audit.ts";
 import { broken, failed, inconclusive, passed, FULL_RUNS, type Checks, type CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";
@@ -93,11 +93,16 @@ function judgeUnsteadyRestart(evidence: Evidence, gaveUpAtMs: number): CheckResu
 
   const summary =
     "It is not known whether the cluster became healthy after the restart: no probe was failing when Drillbook stopped waiting.";
+  const problems = postRestartHealth?.status.problems ?? ["the ledger does not show that a member was restarted"];
 
-  return inconclusive(summary, [
-    ...events,
-    ...(postRestartHealth?.status.problems ?? ["the ledger does not show that a member was restarted"]),
-  ]);
+  return { ...inconclusive(summary, [...events, ...problems]), period: spanOfRestart(evidence) };
+}
+
+function spanOfRestart(evidence: Evidence): Span {
+  return {
+    fromMs: phaseAtMs(evidence, "rolling-restart") ?? 0,
+    untilMs: evidence.all("restart").at(-1)?.atMs ?? 0,
+  };
 }
 
 function describeRestartEvents({ all, ledger }: Evidence, event: EntryOf<"restart">["event"]): readonly string[] {
@@ -122,10 +127,7 @@ function restartMethod({ all }: Evidence): "reboot" | "restart" {
 }
 
 function restartFailure(evidence: Evidence, details: readonly string[]): CheckResult {
-  const span = excusableSpan(evidence, {
-    fromMs: phaseAtMs(evidence, "rolling-restart") ?? 0,
-    untilMs: evidence.all("restart").at(-1)?.atMs ?? 0,
-  });
+  const span = excusableSpan(evidence, spanOfRestart(evidence));
   const method = restartMethod(evidence);
 
   const { application } = evidence.spec;
