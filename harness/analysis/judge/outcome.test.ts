@@ -66,7 +66,7 @@ test.each(["steady-before-fault", "fault-confirmed"] as const)(
   },
 );
 
-test("names an overload only if it came while Drillbook waited for a healthy cluster after the restart", () => {
+test("attributes an inconclusive restart test to an overload during it, but not to an earlier one", () => {
   const ledger = mapEntries(healthyLedger(), "restart", (entry): EntryOf<"restart"> =>
     entry.event === "steady-again" ? { ...entry, event: "not-steady" } : entry,
   );

@@ -63,7 +63,7 @@ export function applyExcuses(evidence: Evidence, checkId: CheckId, checked: Chec
     const noise = period && (describeNoise(evidence, period) ?? findPoorWarmUp(evidence)?.text);
     if (noise === undefined) return result;
 
-    // An excused result already says how slow the host was.
+    // The summary of an excused RTO miss already mentions the delay.
     const summary = result.isExcused ? result.summary : `${result.summary} Possible cause: ${noise}.`;
     return { ...result, reason: "host-overloaded", summary };
   }

@@ -88,7 +88,10 @@ function hasReasonInNotes({ notes, outcome, person }: DrillResult): boolean {
 function findingWithoutVerdict({ findings, outcome }: DrillResult): Finding | undefined {
   const candidates = findings.filter((finding) => finding.outcome === outcome);
   const excused = sortBySeverity(candidates).find(({ isExcused }) => isExcused);
-  return excused ?? candidates.find(({ reason }) => reason === "rows-missing") ?? candidates[0];
+  const withMissingRows = candidates.find(({ reason }) => reason === "rows-missing");
+  const withOverload = candidates.find(({ reason }) => reason === "host-overloaded");
+
+  return excused ?? withMissingRows ?? withOverload ?? candidates[0];
 }
 
 /** Names the step that was running. If the run was killed, the ledger has only the last step that ended. */

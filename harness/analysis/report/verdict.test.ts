@@ -5,7 +5,7 @@ import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
 import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/reports/hostile.ts";
 import { AT, cutAt, mapEntries, healthyLedger, withEntries } from "../../../fixtures/ledgers/build.ts";
 import { judge, type DrillResult, type Finding } from "../judge/index.ts";
-import type { StepEntry } from "../../ledger/index.ts";
+import type { RestartEntry, StepEntry } from "../../ledger/index.ts";
 import { runReport } from "./run-report.ts";
 import { describeStepCoverage } from "./steps.ts";
 import { renderVerdict, type RenderVerdictOptions } from "./verdict.ts";
@@ -278,4 +278,18 @@ test("does not say that the backup was restored if that check has no result", as
   const verdict = verdictOf({ ...result, findings }, PLAIN, ledger);
 
   expect(verdict).toContain("136 of 440 writes; the backup schedule was not tested");
+});
+
+test("mentions the overloaded host and its remedy if the restart test is inconclusive", () => {
+  const unconfirmedRestart = mapEntries(LEDGER, "restart", (entry): RestartEntry =>
+    entry.event === "steady-again" ? { ...entry, event: "not-steady" } : entry,
+  );
+  const ledger = mapEntries(unconfirmedRestart, "processor-wait", (sample) =>
+    sample.atMs > AT.allRestarted ? { ...sample, waitedMs: 20 * sample.timeslices } : sample,
+  );
+
+  const verdict = verdictOf(judge(ledger), PLAIN, ledger);
+
+  expect(verdict).toMatch(/^INCONCLUSIVE .*whether the cluster became healthy after the restart/);
+  expect(verdict).toMatch(/the host was overloaded.*fewer parallel jobs/);
 });
