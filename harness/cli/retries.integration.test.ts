@@ -25,7 +25,10 @@ beforeEach(skipWithoutMachines);
 
 test.for(CASES)("makes $runCount runs of $drill with $flags", async ({ drill, exitCode, flags, runCount }) => {
   expect(await drillbook("run", drill, ...flags)).toBe(exitCode);
-  expect(reports().filter((name) => name.includes(drill))).toHaveLength(runCount);
+
+  const runFolders = reports().filter((name) => name.includes(drill));
+  const output = terminal().out() + terminal().err();
+  expect(runFolders, output).toHaveLength(runCount);
 });
 
 test("passes after a retry, and shows both attempts and the excused step", async () => {
