@@ -1,25 +1,26 @@
-/** Downloads over HTTP, through the proxy that the environment names. */
-import type { Dispatcher } from "undici";
+/** Follows a download's redirects, and tells which of its failures are worth another attempt. */
 import { codeOf, messageOf } from "../../core/index.ts";
+import { sendRequest, type HttpResponse, type RequestOptions } from "./request.ts";
 
-/** A proxy that scans a file answers only once it has all of it. */
-const IDLE_TIMEOUT_MS = 120_000;
-const CONNECT_TIMEOUT_MS = 20_000;
 const MAX_REDIRECTS = 20;
-
-type Response = Dispatcher.ResponseData;
-
-interface DownloadOptions {
-  /** Holds HTTPS_PROXY, HTTP_PROXY and NO_PROXY. Default: the environment of this process. */
-  readonly environment?: Readonly<Record<string, string | undefined>>;
-  readonly signal?: AbortSignal | undefined;
-}
 
 /** The first request got no response at all, so this computer may be offline. */
 export class UnreachableError extends Error {}
 
 /** The server is busy or has failed. */
-class ServerError extends Error {}
+export class ServerError extends Error {
+  /** The wait that the server asks for with `Retry-After`, or 0. */
+  readonly retryAfterMs: number;
+
+  constructor({ headers, statusCode }: HttpResponse) {
+    super(`HTTP ${statusCode}`);
+
+    // The header holds either seconds or a date.
+    const value = String(headers["retry-after"]).trim();
+    const waitMs = /^\d+$/.test(value) ? Number(value) * 1000 : Date.parse(value) - Date.now();
+    this.retryAfterMs = waitMs > 0 ? waitMs : 0;
+  }
+}
 
 const TRANSIENT_CODES = new Set(["EAI_AGAIN", "ECONNRESET", "EPIPE", "UND_ERR_SOCKET", "UND_ERR_BODY_TIMEOUT"]);
 
@@ -35,55 +36,27 @@ export function isTransient(error: unknown): boolean {
  */
 export async function httpGet<T>(
   url: string,
-  options: DownloadOptions,
-  read: (response: Response) => Promise<T>,
+  options: RequestOptions,
+  read: (response: HttpResponse) => Promise<T>,
 ): Promise<T> {
-  const { environment = process.env, signal = null } = options;
+  let address = new URL(url);
 
-  // Load undici lazily, because most runs download nothing.
-  const { EnvHttpProxyAgent, request } = await import("undici");
-  const dispatcher = new EnvHttpProxyAgent({
-    httpProxy: environment["http_proxy"] ?? environment["HTTP_PROXY"] ?? "",
-    httpsProxy: environment["https_proxy"] ?? environment["HTTPS_PROXY"] ?? "",
-    noProxy: environment["no_proxy"] ?? environment["NO_PROXY"] ?? "",
-    connectTimeout: CONNECT_TIMEOUT_MS,
-    bodyTimeout: IDLE_TIMEOUT_MS,
-  });
-
-  async function send(address: URL): Promise<Response> {
-    // undici has no single timeout for the connection, the proxy's tunnel and the headers together.
-    const timeout = Promise.withResolvers<never>();
-    using _timer = setTimeout(() => timeout.reject(new Error("no answer")), IDLE_TIMEOUT_MS);
-
-    const headers = { "user-agent": "drillbook" };
-    return await Promise.race([request(address, { dispatcher, headers, signal }), timeout.promise]);
-  }
-
-  try {
-    let address = new URL(url);
-    let response = await send(address).catch((cause: unknown) => {
-      throw new UnreachableError(messageOf(cause), { cause });
+  // undici's redirect interceptor would also follow a redirect from HTTPS to HTTP.
+  for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+    await using response = await sendRequest(address, options).catch((cause: unknown) => {
+      throw redirects === 0 ? new UnreachableError(messageOf(cause), { cause }) : cause;
     });
+    if (response.statusCode === 200) return await read(response);
 
-    // undici's redirect interceptor would also follow a redirect from HTTPS to HTTP.
-    for (let redirects = 0; response.statusCode !== 200; redirects++) {
-      await response.body.dump();
-      if (redirects === MAX_REDIRECTS) {
-        throw new Error("too many redirects");
-      }
-
-      address = redirectTarget(address, response);
-      response = await send(address);
-    }
-
-    return await read(response);
-  } finally {
-    await dispatcher.destroy();
+    address = redirectTarget(address, response);
   }
+
+  throw new Error("too many redirects");
 }
 
-function redirectTarget(address: URL, { headers, statusCode }: Response): URL {
-  if (statusCode >= 500 || statusCode === 429) throw new ServerError(`HTTP ${statusCode}`);
+function redirectTarget(address: URL, response: HttpResponse): URL {
+  const { headers, statusCode } = response;
+  if (statusCode >= 500 || statusCode === 408 || statusCode === 429) throw new ServerError(response);
 
   const { location } = headers;
   if (typeof location !== "string") {
@@ -95,5 +68,16 @@ function redirectTarget(address: URL, { headers, statusCode }: Response): URL {
     throw new Error("redirected away from HTTPS");
   }
 
+  // A mirror's credentials are only for its own scheme, host and port.
+  if (target.origin === address.origin && target.username === "") {
+    target.username = address.username;
+    target.password = address.password;
+  }
+
   return target;
+}
+
+/** The URL without its user and password, for a message. */
+export function withoutCredentials(url: string): string {
+  return url.replace(/\/\/[^/]*@/, "//");
 }

@@ -2,15 +2,17 @@
 import { createWriteStream } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { setTimeout } from "node:timers/promises";
-import type { Dispatcher } from "undici";
 import { DrillError, fileHash, formatMs, messageOf } from "../../core/index.ts";
-import { httpGet, isTransient, UnreachableError } from "./download.ts";
+import { httpGet, isTransient, ServerError, UnreachableError, withoutCredentials } from "./download.ts";
 import type { ObtainOptions, ToolHost } from "./program.ts";
+import type { HttpResponse } from "./request.ts";
 
 /** Names a mirror. `https://github.com/PATH` is then downloaded from `MIRROR/github.com/PATH`. */
 export const MIRROR_VARIABLE = "DRILLBOOK_DOWNLOAD_MIRROR";
 
 const RETRY_DELAYS_MS = [500, 2_000];
+/** If a server asks for a longer wait, the download fails at once, and the next source is tried. */
+const MAX_RETRY_AFTER_MS = 300_000;
 
 /** A download that is not the published file. Unlike a failed download, it stops the search for the program. */
 export class ChecksumError extends DrillError {}
@@ -40,7 +42,7 @@ export async function fetchFile(
 
   const actual = await fileHash(file);
   if (actual !== sha256) {
-    const message = `${url} has the sha256 ${actual}, not ${sha256}. It was deleted. Check your proxy or mirror.`;
+    const message = `${withoutCredentials(url)} has the sha256 ${actual}, not ${sha256}. It was deleted. Check your proxy or mirror.`;
     throw new ChecksumError("environment", "programs", message);
   }
 }
@@ -50,32 +52,43 @@ export async function fetchText(host: ToolHost, url: string, options: ObtainOpti
   return fetchWithRetries(host, url, options, async ({ body }) => body.text());
 }
 
-type Read<T> = (response: Dispatcher.ResponseData) => Promise<T>;
+type Read<T> = (response: HttpResponse) => Promise<T>;
 
 async function fetchWithRetries<T>(host: ToolHost, url: string, options: ObtainOptions, read: Read<T>): Promise<T> {
+  const { signal } = options;
+  const shownUrl = withoutCredentials(url);
+  const interruption = new DrillError("interrupted", "programs", `Stopped while downloading ${shownUrl}.`);
   const delaysMs = [...RETRY_DELAYS_MS];
 
   for (;;) {
     try {
       return await fetchOnce(host, url, options, read);
     } catch (cause) {
-      if (options.signal?.aborted) throw new DrillError("interrupted", "programs", `Stopped while downloading ${url}.`);
+      if (signal?.aborted) throw interruption;
 
-      const message = `cannot download ${url} (${messageOf(cause)})`;
+      const askedMs = cause instanceof ServerError ? cause.retryAfterMs : 0;
+      const askedWait = askedMs > 0 ? `, and the server asks to wait ${formatMs(askedMs)}` : "";
+      const message = `cannot download ${shownUrl} (${messageOf(cause)}${askedWait})`;
+
       const delayMs = isTransient(cause) ? delaysMs.shift() : undefined;
-      if (delayMs === undefined) {
+      if (delayMs === undefined || askedMs > MAX_RETRY_AFTER_MS) {
         if (cause instanceof UnreachableError) offlineReasons.set(serverOf(host, url), message);
         throw new DrillError("environment", "programs", message, { cause });
       }
 
       options.progress(`${message}; trying again`);
-      await setTimeout(delayMs);
+      await setTimeout(Math.max(delayMs, askedMs), undefined, { signal }).catch(() => {
+        throw interruption;
+      });
     }
   }
 }
 
 async function fetchOnce<T>(host: ToolHost, url: string, options: ObtainOptions, read: Read<T>): Promise<T> {
   const mirror = mirrorOf(host);
+  // The error of `new URL` would carry the mirror's password.
+  if (mirror !== "" && !URL.canParse(mirror)) throw new Error(`${MIRROR_VARIABLE} is not a valid URL`);
+
   const address = mirror === "" ? url : url.replace(/^https:\/|^http:\/(?=\/\w+\.debian\.org\/)/, () => mirror);
 
   const startedMs = performance.now();
