@@ -34,6 +34,7 @@ async function pin(release: string, arch: string, names: readonly string[]): Pro
   for (const stanza of stdout.trim().split("\n\n")) {
     const field = (name: string): string => new RegExp(`^${name}: (.*)$`, "m").exec(stanza)?.[1] ?? "";
     const key = `${release}/${arch}/${field("Package")}`;
-    packages[key] = { version: field("Version"), path: field("Filename"), sha256: field("SHA256") };
+    const glibc = /\blibc6 \(>= ([\d.]+)/.exec(`${field("Pre-Depends")}, ${field("Depends")}`)?.[1];
+    packages[key] = { version: field("Version"), path: field("Filename"), sha256: field("SHA256"), glibc };
   }
 }

@@ -88,9 +88,9 @@ async function runWorker(request: TrialRequest, config: EncryptionConfig | null)
   using folder = privateFolder();
   if (config !== null) writeFileSync(join(folder.path, "encryption.json"), JSON.stringify(config), { mode: 0o600 });
 
-  const userFlags = process.getuid?.() === 0 ? [] : ["--user", "--map-root-user"];
+  const rootPrefix = process.getuid?.() === 0 ? [] : ["unshare", "--map-root-user", "--"];
   const command = [process.execPath, WORKER_PATH, JSON.stringify(request)] as const;
-  const [program, ...args] = isolationCommand({ kind: "namespaces", userFlags }, command);
+  const [program, ...args] = isolationCommand({ kind: "namespaces", rootPrefix }, command);
 
   // The worker ends when its IPC channel closes, and everything in its namespaces ends with it.
   const worker = spawn(program, args, {

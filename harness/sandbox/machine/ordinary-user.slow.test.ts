@@ -4,9 +4,11 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { execa } from "execa";
 import { test as baseTest, expect } from "vitest";
+import { resolveOldPrograms } from "../../../fixtures/live/old-programs.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
 import { siteFiles } from "../../../fixtures/sites/site-files.ts";
 import { writeFilesIn } from "../../../fixtures/sites/write-files.ts";
+import { messageOf } from "../../core/index.ts";
 import { openRunCgroup } from "./namespaces/group.ts";
 import { isOnSystemPath } from "./process/paths.ts";
 
@@ -43,6 +45,7 @@ interface User {
   readonly home: string;
   giveSubordinateIds(): Promise<void>;
   revokeCgroup(): Promise<unknown>;
+  putFirstOnPath(programs: readonly string[]): Promise<unknown>;
   /** Makes a directory of the host a mount point, in this file's mount namespace. */
   makeMountPoint(directory: string): Promise<void>;
   /** Runs Drillbook in a cgroup that the user owns, as `systemd --user` would provide. */
@@ -50,7 +53,7 @@ interface User {
 }
 
 function start(command: readonly string[], home: string) {
-  const env = { HOME: home, PATH: "/usr/bin:/bin" };
+  const env = { HOME: home, PATH: `${home}/bin:/usr/bin:/bin` };
   return execa("bash", ["-c", ...command], { cwd: home, env, extendEnv: false, all: true, reject: false });
 }
 
@@ -65,7 +68,7 @@ const test = baseTest.extend<{ readonly user: User }>({
     );
     const home = join(dir, "home");
     const clone = join(dir, "clone");
-    for (const folder of [clone, join(home, "own"), join(home, ".cache/drillbook")]) {
+    for (const folder of [clone, join(home, "bin"), join(home, "own"), join(home, ".cache/drillbook")]) {
       mkdirSync(folder, { recursive: true });
     }
 
@@ -93,6 +96,7 @@ const test = baseTest.extend<{ readonly user: User }>({
         for (const file of ["/etc/subuid", "/etc/subgid"]) await mount(join(dir, "ids"), file);
       },
       revokeCgroup: async () => execa`chown -R root: ${cgroup}`,
+      putFirstOnPath: async (files) => execa`cp ${files} ${home}/bin`,
       makeMountPoint: async (directory) => mount(directory, directory),
       drillbook: (...args) => start([asNobody, cgroup, ...cli, ...args], home),
     });
@@ -143,6 +147,19 @@ test("gives machines several users if there are subordinate ids", async ({ user 
   await user.giveSubordinateIds();
   const { all, exitCode } = await user.drillbook("run", "./own", "--rate", "50");
   expect(exitCode, all).toBe(0);
+});
+
+test("gives machines several users with OpenSSH 9.0 and util-linux 2.36", async ({ skip, user }) => {
+  const oldPrograms = await resolveOldPrograms().catch((error: unknown) => skip(messageOf(error)));
+  await user.putFirstOnPath(oldPrograms);
+  await user.giveSubordinateIds();
+
+  const { all, exitCode } = await user.drillbook("run", "./own", "--rate", "50");
+
+  expect(exitCode, all).toBe(0);
+  const [ledger = ""] = globSync(join(user.home, "reports/*/ledger.ndjson*"));
+  const { stdout: entries } = await execa`zcat --force ${ledger}`;
+  expect(entries).toMatch(/"name":"sshd","version":"9\.0"/);
 });
 
 test.for([

@@ -56,7 +56,7 @@ export function toResolvedProgram(stamp: ProgramStamp, source: ProgramSourceId, 
 
 /** Reads a program's version, checksum, size and mtime. Throws if it does not run or its version is unknown. */
 export async function stampProgram(
-  { name, versionArguments, versionPattern }: ProgramSpec,
+  { hasVersionInUsage, name, versionArguments, versionPattern }: ProgramSpec,
   path: string,
   machine: ToolHost,
   { signal, pkg }: { readonly signal?: AbortSignal | undefined; readonly pkg?: PackageInfo | undefined } = {},
@@ -65,7 +65,8 @@ export async function stampProgram(
   const file = versionArguments.length === 0 ? "/bin/true" : path;
   const result = await runCommand(machine, file, versionArguments, { signal, timeoutMs: 20_000 });
   const command = [path, ...versionArguments].join(" ");
-  const output = `${outputOf(command, result)}\n${result.stderr}`;
+  const stdout = hasVersionInUsage ? result.stdout : outputOf(command, result);
+  const output = `${stdout}\n${result.stderr}`;
 
   const version = versionPattern === undefined ? pkg?.version : versionPattern.exec(output)?.[1];
   if (version === undefined) {

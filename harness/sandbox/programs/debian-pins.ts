@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { DrillError, tryOr } from "../../core/index.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { ChecksumError, fetchFile } from "./fetch-file.ts";
-import { findOnPath, RELEASE_ARCH, type ObtainOptions, type ToolHost } from "./program.ts";
+import { findOnPath, isAtLeast, RELEASE_ARCH, type ObtainOptions, type ToolHost } from "./program.ts";
 
 export const PINS_FILE = "debian.json";
 
@@ -13,6 +13,8 @@ export interface PinnedPackage {
   /** Below the archive's root. */
   readonly path: string;
   readonly sha256: string;
+  /** The oldest glibc that the package runs on. Absent if it needs none. */
+  readonly glibc?: string | undefined;
 }
 
 export interface DebianPins {
@@ -44,6 +46,25 @@ export function arePinned(host: ToolHost, { packages, release }: Omit<PackageReq
   return (
     process.platform === "linux" && packages.every((name) => `${release}/${RELEASE_ARCH}/${name}` in pins.packages)
   );
+}
+
+/** Why the host's C library cannot run these packages. Undefined if it can, or if they bring their own. */
+export async function whyGlibcUnfit(
+  host: ToolHost,
+  { packages, release }: Omit<PackageRequest, "folder">,
+): Promise<string | undefined> {
+  if (packages.includes("libc6")) return undefined;
+
+  const pins = pinsOf(host).packages;
+  const neededVersions = packages.flatMap((name) => pins[`${release}/${RELEASE_ARCH}/${name}`]?.glibc ?? []);
+  if (neededVersions.length === 0) return undefined;
+
+  const needed = neededVersions.reduce((newest, version) => (isAtLeast(version, newest) ? version : newest));
+  const { stdout } = await runCommand(host, "getconf", ["GNU_LIBC_VERSION"]);
+  const installed = /^glibc (\S+)/.exec(stdout)?.[1];
+  if (installed !== undefined && isAtLeast(installed, needed)) return undefined;
+
+  return `the packages of Debian ${release} need glibc ${needed}, and this host has ${installed ?? "none"}`;
 }
 
 export async function unpackPinned(host: ToolHost, request: PackageRequest): Promise<readonly UnpackedPackage[]> {

@@ -368,7 +368,8 @@ const ANSIBLE: ProgramGroup = {
 /** OpenSSH's server, which every machine of a run has. */
 const OPENSSH: ProgramGroup = {
   name: "openssh",
-  programs: [{ name: "sshd", versionArguments: ["-V"], versionPattern: /OpenSSH_([\d.]+)/ }],
+  // Before 9.2, as on Ubuntu 22.04, sshd has no -V.
+  programs: [{ name: "sshd", versionArguments: ["-V"], versionPattern: /^OpenSSH_([\d.]+)/m, hasVersionInUsage: true }],
   minimum: { version: "8.0", reason: "older versions do not support SetEnv" },
   sources: ["path", "debian"],
   isOptional: false,

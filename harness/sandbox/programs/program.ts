@@ -133,6 +133,8 @@ export interface ProgramSpec {
   readonly versionArguments: readonly string[];
   /** Capture group 1 extracts the version from the output. Without a pattern, the package's or module's version is used. */
   readonly versionPattern?: RegExp;
+  /** Set if older releases reject `versionArguments`, but print their version in the usage message. */
+  readonly hasVersionInUsage?: true;
 }
 
 /** The host's folders and environment, used to find and build programs. Tests pass a fake. */

@@ -16,7 +16,7 @@ import { DrillError, messageOf } from "../../core/index.ts";
 import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../../fixtures/tools/fake-machine.ts";
 import { ETCD } from "./families.ts";
 import { inspectTools } from "./inspect.ts";
-import type { ResolvedProgram } from "./program.ts";
+import { localHost, type ResolvedProgram } from "./program.ts";
 import { resolveGroup, resolvePrograms } from "./resolve.ts";
 
 const NAMES = ["etcd", "etcdctl", "etcdutl"];
@@ -280,6 +280,36 @@ describe("sudo", () => {
       { remedy: expect.stringContaining("apt-get install sudo") },
       { detail: expect.stringContaining(detail) },
     ]);
+  });
+});
+
+describe("sshd", () => {
+  const inspectSshd = async (machine: FakeMachine) =>
+    (await inspectTools(machine)).find(({ family }) => family === "openssh");
+
+  test.for([
+    { stderr: "unknown option -- V\nOpenSSH_8.9p1 Ubuntu-3, OpenSSL 3.0.2\nusage: sshd", state: "ready" },
+    { stderr: "sshd: libc.so.6: version GLIBC_2.36 not found", state: "missing" },
+  ])("is $state if it answers -V with $stderr", async ({ state, stderr }) => {
+    using machine = fakeMachine();
+    machine.addProgram("sshd", `echo '${stderr}' >&2; exit 1`);
+
+    expect(await inspectSshd(machine)).toMatchObject({ state });
+  });
+
+  test.for([
+    { getconf: "echo glibc 2.36", state: "obtainable", detail: "of Debian bookworm" },
+    { getconf: "echo glibc 2.35", state: "missing", detail: "need glibc 2.36, and this host has 2.35" },
+    { getconf: "exit 1", state: "missing", detail: "this host has none" },
+  ])("is $state from Debian if getconf does `$getconf`", async ({ detail, getconf, state }, { skip }) => {
+    skip(process.platform !== "linux", "packages are downloaded only on Linux");
+    using machine = fakeMachine();
+    machine.addProgram("getconf", getconf);
+
+    const report = await inspectSshd({ ...machine, pinsDir: localHost().pinsDir });
+
+    expect(report?.state).toBe(state);
+    expect(report?.sources.at(-1)?.detail).toContain(detail);
   });
 });
 

@@ -14,7 +14,7 @@ import { basename, join } from "node:path";
 import { DrillError } from "../../core/index.ts";
 import { lookupToObtain, readCachedPrograms, type CacheEntry, type PackageInfo } from "./cache.ts";
 import { debianReleaseOf, sha256OfFiles, unpackPackages, whyPackagesUnavailable } from "./debian-packages.ts";
-import type { PackageRequest, UnpackedPackage } from "./debian-pins.ts";
+import { whyGlibcUnfit, type PackageRequest, type UnpackedPackage } from "./debian-pins.ts";
 import type { DebianPackages, LibraryRecord, Lookup, ProgramGroup, ToolHost } from "./program.ts";
 
 const WRAPPER_SCRIPT = new URL("with-libraries.sh", import.meta.url);
@@ -22,7 +22,7 @@ const LOADER_WRAPPER_SCRIPT = new URL("with-loader.sh", import.meta.url);
 const BIN_DIRS = ["usr/bin", "usr/sbin"];
 const LIBRARY_DIRS = ["lib/", "libexec/", "usr/lib/", "usr/libexec/"];
 
-/** Its programs need only glibc 2.36, so they run on most distributions of today. */
+/** Its programs need at most glibc 2.36, so they run on most distributions of today. */
 const PORTABLE_RELEASE = "bookworm";
 
 /** @param hostRelease undefined unless the host is Debian. */
@@ -39,7 +39,11 @@ export async function lookUpDebianPackage(group: ProgramGroup, host: ToolHost): 
   }
 
   const absent = (reason: string): Lookup => ({ kind: "absent", reason, remedy: "use Debian with an apt mirror" });
-  const { packages, release } = packagesFor(debian, debianReleaseOf(host));
+  const hostRelease = debianReleaseOf(host);
+  const { packages, release } = packagesFor(debian, hostRelease);
+
+  const unfitReason = release === hostRelease ? undefined : await whyGlibcUnfit(host, { packages, release });
+  if (unfitReason !== undefined) return { kind: "absent", reason: unfitReason, remedy: "use Drillbook's image" };
 
   const entry: CacheEntry = { group, machine: host, source: "debian", name: `${group.name}-debian-${release}` };
   const programs = await readCachedPrograms(entry);

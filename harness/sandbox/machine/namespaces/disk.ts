@@ -44,6 +44,8 @@ const FOLDERS_TO_CREATE = [
   "/etc/systemd/system/sysinit.target.wants",
   "/var/backups",
   "/var/cache",
+  // An sshd that is not Debian's build confines its children there.
+  "/var/empty",
   // Without this folder, Ansible's apt module tries for a minute to take the lock in it.
   "/var/lib/apt/lists/partial",
   "/var/log/journal",
@@ -91,7 +93,7 @@ const SSH_UNIT = `[Unit]
 Description=OpenBSD Secure Shell server
 [Service]
 # The system's own, where it has one. It must be called by its whole path.
-ExecStart=/bin/sh -c 'PATH=/usr/sbin:$$PATH; exec $$(command -v sshd) -D'
+ExecStart=/bin/sh -c 'PATH=/usr/sbin:$$PATH; exec $$(command -v sshd) -D -f /etc/ssh/sshd_config'
 RuntimeDirectory=sshd
 KillMode=process
 Restart=on-failure

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { DrillError, exec, type RunContext } from "../../../core/index.ts";
 import type { Recorder } from "../../../ledger/index.ts";
 import { runOnHost } from "../process/paths.ts";
+import { programText } from "../program-text.ts";
 import type { MachineDriver, MachineOptions, NodeDriver, NodeOptions, ShellProcess, Substrate } from "../substrate.ts";
 import type { SshKey } from "./disk.ts";
 import { ManagedMachine, type Slot } from "./managed-machine.ts";
@@ -83,7 +84,7 @@ async function generateSshKey(workDir: string): Promise<SshKey> {
   return { secret: await readFile(file, "utf8"), public: await readFile(`${file}.pub`, "utf8") };
 }
 
-/** Shows a folder at a second path, below which the kernel follows no link (`nosymfollow` in mount(8), Linux 5.10). */
+/** Shows a folder at a second path, below which the kernel follows no link. */
 async function mountWithoutLinks(folder: string, mountPoint: string): Promise<AsyncDisposable> {
   await mkdir(folder);
   await mkdir(mountPoint);
@@ -91,6 +92,8 @@ async function mountWithoutLinks(folder: string, mountPoint: string): Promise<As
   await using mount = new AsyncDisposableStack();
   await runOnHost("cannot mount the machines' folder", ["mount", "--bind", folder, mountPoint]);
   mount.defer(async () => runOnHost("cannot unmount the machines' folder", ["umount", "--lazy", mountPoint]));
-  await runOnHost("cannot mount the machines' folder", ["mount", "-o", "remount,bind,nosymfollow", mountPoint]);
+
+  const followNoLinks = programText(new URL("follow-no-links.pl", import.meta.url));
+  await runOnHost("cannot mount the machines' folder", ["perl", "-e", followNoLinks, process.arch, mountPoint]);
   return mount.move();
 }

@@ -6,11 +6,11 @@ import { HostError } from "../host-error.ts";
 import { kernelVersionProblem } from "../kernel.ts";
 import { obtainCgroup } from "../namespaces/group.ts";
 import { isOnSystemPath, stateFolder, SYSTEM_PATH } from "./paths.ts";
-import { rootMappingFlags } from "./user-ids.ts";
+import { rootPrefix } from "./user-ids.ts";
 
 export type WorkerIsolation =
-  /** The drill's process gets its own PID, mount and network namespaces. `userFlags` make an ordinary user root there. */
-  | { readonly kind: "namespaces"; readonly userFlags: readonly string[] }
+  /** The drill's process gets its own PID, mount and network namespaces. `rootPrefix` makes an ordinary user root there. */
+  | { readonly kind: "namespaces"; readonly rootPrefix: readonly string[] }
   /** Only a mount namespace, for drills that need the host's network to reach Docker containers. */
   | { readonly kind: "mounts" };
 
@@ -68,11 +68,11 @@ async function requireHostPrograms(): Promise<void> {
 /** Tries to create the namespaces and a bridge in them. Root tries without a user namespace first. */
 async function findPermittedIsolation(): Promise<WorkerIsolation> {
   const isRoot = process.getuid?.() === 0;
-  const candidates = isRoot ? [[], rootMappingFlags()] : [rootMappingFlags()];
+  const candidates = isRoot ? [[], rootPrefix()] : [rootPrefix()];
   let firstRefusal: string | undefined;
 
-  for (const userFlags of candidates) {
-    const isolation = { kind: "namespaces", userFlags } as const;
+  for (const prefix of candidates) {
+    const isolation = { kind: "namespaces", rootPrefix: prefix } as const;
     const [program, ...args] = isolationCommand(isolation, ["ip", "link", "add", "drillbook", "up", "type", "bridge"]);
     try {
       await exec(program, args, { timeout: ISOLATION_TEST_TIMEOUT_MS, killSignal: "SIGKILL" });
@@ -122,5 +122,6 @@ export function isolationCommand(
 
   const namespaceFlags = ["--pid", "--net", "--mount", "--fork", "--kill-child", "--mount-proc"];
   const init = ["sh", INIT_PROGRAM, SYSTEM_PATH, stateFolder()];
-  return ["unshare", ...isolation.userFlags, ...namespaceFlags, "--", ...init, ...command];
+  const [program = "", ...args] = [...isolation.rootPrefix, "unshare", ...namespaceFlags, "--", ...init, ...command];
+  return [program, ...args];
 }

@@ -2,6 +2,7 @@
 import { accessSync, constants } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { codeOf, exec, DrillError, messageOf, ownFolder, ownFolderPath } from "../../../core/index.ts";
 
 /** Passes the state folder's path to the drill's child process, which cannot check its owner from a user namespace. */
@@ -72,13 +73,21 @@ export async function runOnHost(
   });
 }
 
+/** The prefix that runs a command as root of the account's subordinate ids. Perl would warn of a missing locale. */
+export const WITH_SUBORDINATE_IDS: readonly string[] = [
+  "env",
+  "PERL_BADLANG=0",
+  "perl",
+  fileURLToPath(new URL("with-subordinate-ids.pl", import.meta.url)),
+];
+
 /** Removes a file or folder. Retries, because a dying process may still write to it and cause ENOTEMPTY. */
 export async function removeTree(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 }).catch(async (error: unknown) => {
     if (!["EACCES", "EPERM"].includes(codeOf(error))) throw error;
 
     // After a crash, files of a machine's other users belong to subordinate ids. Only their root may remove them.
-    const command = ["unshare", "--map-root-user", "--map-auto", "rm", "-rf", "--one-file-system", "--", path];
+    const command = [...WITH_SUBORDINATE_IDS, "rm", "-rf", "--one-file-system", "--", path];
     await runOnHost("rm", command).catch(() => Promise.reject(error as Error));
   });
 }

@@ -13,7 +13,7 @@ remove() {
   rm -rf -- "$@" && return
 
   # Only root of a user namespace may remove the files of a machine's users.
-  unshare --map-root-user --map-auto rm -rf -- "$@"
+  perl "${0%/*}/with-subordinate-ids.pl" rm -rf -- "$@"
 }
 
 remove "$@" && rm -f -- "$record"

@@ -2,14 +2,14 @@
 import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { tryOr } from "../../../core/index.ts";
-import { isOnSystemPath } from "./paths.ts";
+import { isOnSystemPath, WITH_SUBORDINATE_IDS } from "./paths.ts";
 
 /** Machines give system accounts the host's ids, up to that of `nobody`. */
 const NEEDED_ID_COUNT = 65_536;
 
-/** The flags of unshare(1) that make this user root, with the account's subordinate ids as the other users. */
-export function rootMappingFlags(): readonly string[] {
-  return hasSubordinateIds() ? ["--map-root-user", "--map-auto"] : ["--map-root-user"];
+/** The prefix that runs a command as root of a user namespace, with the account's subordinate ids as the other users. */
+export function rootPrefix(): readonly string[] {
+  return hasSubordinateIds() ? WITH_SUBORDINATE_IDS : ["unshare", "--map-root-user", "--"];
 }
 
 /** Why machines have no user but root, with the fix. Undefined if they have several. */
@@ -33,7 +33,7 @@ function hasSeveralUsers(): boolean {
 function hasSubordinateIds(): boolean {
   const names = tryOr(() => [userInfo().username, String(userInfo().uid)], [] as string[]);
 
-  // unshare takes the user's first range.
+  // with-subordinate-ids.pl takes the user's first range.
   const hasRange = (file: string): boolean => {
     const ranges = readOrEmpty(file)
       .split("\n")
