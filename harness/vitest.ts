@@ -29,7 +29,7 @@ const urlOf = (name: string): URL => new URL(`${name}${extname(import.meta.url)}
  * Returns the Vitest project `drills`, with one test for each drill. A test fails with the verdict as its message. If
  * the host cannot run the drill, it fails too, or is skipped with `allowSkips`. The drills run one at a time.
  *
- * @throws Error if Vitest runs on a version of Node before 24.
+ * @throws Error if Vitest runs on a version of Node before 24.4.
  * @example
  * import { defineConfig } from "vitest/config";
  * export default defineConfig({ test: { projects: [drills()] } });
@@ -57,9 +57,9 @@ export function drills({ include = ["drills/**/drill.{ts,js}"], ...options }: Dr
 /** Without `"type": "module"`, Vite loads this module with `require`, which bypasses the package's check for imports. */
 function requireNode24(): void {
   const { node } = process.versions;
-  if (Number.parseInt(node, 10) >= 24) return;
+  if (node.localeCompare("24.4.0", "en", { numeric: true }) >= 0) return;
 
-  throw new Error(`drillbook/vitest needs Node 24 or later, but Vitest is running on Node ${node}.`);
+  throw new Error(`drillbook/vitest needs Node 24.4.0 or later, but Vitest is running on Node ${node}.`);
 }
 
 /** Returns the source that Vitest runs in place of a drill.ts. */

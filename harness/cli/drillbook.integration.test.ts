@@ -71,6 +71,16 @@ test("runs main.js below node_modules", async () => {
   expect(await run([launcher, "list"])).toMatchObject({ code: 0, stdout: "packed list\n" });
 });
 
+test("points to the tarball if the sources were installed without a build", async () => {
+  const launcher = launcherAt("node_modules/drillbook/harness/cli/drillbook.js");
+  write("node_modules/drillbook/harness/cli/main.ts", MAIN_TS);
+
+  const { code, stderr } = await run([launcher, "list"]);
+
+  expect(code).toBe(3);
+  expect(stderr).toMatch(/ignore-scripts.*npm pack/s);
+});
+
 test("relaunches with the bundled Node if Node is too old", async () => {
   addOwnNode();
   const launcher = launcherAt("harness/cli/drillbook.js");
@@ -83,7 +93,7 @@ test("prints the remedy if Node is too old and none is bundled", async () => {
   write("harness/cli/main.ts", MAIN_TS);
   const { code, stdout, stderr } = await run(["--import", PRETEND_OLD, launcher, "run"]);
   expect({ code, stdout }).toEqual({ code: 3, stdout: "" });
-  expect(stderr).toContain("needs Node 24 or later; this is 20.20.2");
+  expect(stderr).toContain("needs Node 24.4.0 or later; this is 20.20.2");
   expect(stderr).toContain("npm ci");
 });
 
