@@ -7,6 +7,18 @@ import { parse } from "yaml";
 const ROOT = join(import.meta.dirname, "../../..");
 const WORKFLOWS = globSync([".github/workflows/*.yml", "harness/cli/init/templates/github*.yml"], { cwd: ROOT });
 
+const COMMENT_SCRIPT = `issues=repos/$GH_REPO/issues
+own='.[] | select(.user.login == "github-actions[bot]" and (.body | startswith(env.MARKER))) | .id'
+id=$(gh api --paginate "$issues/$NUMBER/comments" --jq "$own" | tail -n 1)
+
+{ printf '%s\\n\\n' "$MARKER"; cat comment.md; } >body.md
+if [ -n "$id" ]; then
+  gh api --silent --method PATCH "$issues/comments/$id" --field body=@body.md
+else
+  gh api --silent --method POST "$issues/$NUMBER/comments" --field body=@body.md
+fi
+`;
+
 /** All that a job with a write token may do. None of it installs a package, or runs what another job has made. */
 const TRUSTED_STEPS = new Set([
   "actions/checkout",
@@ -16,7 +28,7 @@ const TRUSTED_STEPS = new Set([
   "actions/deploy-pages",
   "bash scripts/release.sh publish",
   "node .github/drill-issues.mjs reports/suite.json",
-  'gh pr comment "$NUMBER" --body-file comment.md --edit-last --create-if-none',
+  COMMENT_SCRIPT,
   "git fetch --quiet reports/drill-history.bundle drill-history",
   "git push origin FETCH_HEAD:refs/heads/drill-history",
 ]);

@@ -38,6 +38,22 @@ jobs:
     steps:
       - uses: actions/download-artifact@37930b1c2abaa49bbe596cd826c3c89aef350131 # v7.0.0
         with: { name: runbooks }
-      - run: gh pr comment "$NUMBER" --body-file comment.md --edit-last --create-if-none
+      # All workflows comment as the same user, so a hidden marker identifies the comment of this one.
+      - name: Add or update the comment
+        shell: bash
+        run: |
+          issues=repos/$GH_REPO/issues
+          own='.[] | select(.user.login == "github-actions[bot]" and (.body | startswith(env.MARKER))) | .id'
+          id=$(gh api --paginate "$issues/$NUMBER/comments" --jq "$own" | tail -n 1)
+
+          { printf '%s\n\n' "$MARKER"; cat comment.md; } >body.md
+          if [ -n "$id" ]; then
+            gh api --silent --method PATCH "$issues/comments/$id" --field body=@body.md
+          else
+            gh api --silent --method POST "$issues/$NUMBER/comments" --field body=@body.md
+          fi
         env:
-          { GH_TOKEN: "${{ github.token }}", GH_REPO: "${{ github.repository }}", NUMBER: "${{ github.event.number }}" }
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+          NUMBER: ${{ github.event.number }}
+          MARKER: "<!-- drillbook: ${{ github.workflow }} -->"
