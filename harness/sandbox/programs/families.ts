@@ -97,6 +97,8 @@ const KINE: ProgramGroup = {
 };
 
 const KUBERNETES_RELEASE: OfficialRelease = {
+  // The default of microk8s() and rke(), which are tested only on 1.34. A drill on kind always names its version.
+  version: "1.34.4",
   url: (version, arch, program) => `https://dl.k8s.io/release/v${version}/bin/linux/${arch}/${program}`,
   checksumsUrl: (url) => `${url}.sha256`,
 };
@@ -116,7 +118,7 @@ const KUBERNETES_BUILD: GoBuild = {
   },
 };
 
-/** The programs of Kubernetes' nodes. harness/sandbox/programs/pins/kubernetes/go.mod pins the version. */
+/** The programs of Kubernetes' nodes. harness/sandbox/programs/pins/kubernetes pins the versions that Go builds. */
 export const KUBERNETES: ProgramGroup = {
   name: "kubernetes",
   programs: [

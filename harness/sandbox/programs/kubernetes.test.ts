@@ -10,6 +10,7 @@ import { readPins } from "./source-go.ts";
 
 const NAMES = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl"];
 const PINNED = readPins(KUBERNETES, localHost()).version;
+const DEFAULT_VERSION = "1.34.4";
 
 /** A host with the real pins, and a fake Go whose programs report the version from the linker flags. */
 function withGo(machine: FakeMachine, linkerFlags = "$1"): ToolHost {
@@ -45,7 +46,7 @@ test("pins all Kubernetes modules to the same release", () => {
   expect(replaced.filter(({ same, version }) => !same || version !== release)).toEqual([]);
 });
 
-test("builds the pinned version into the programs, and reports it to doctor", async () => {
+test("builds the default version into the programs, and reports it to doctor", async () => {
   using fake = fakeMachine();
   const machine = withGo(fake);
   const before = (await inspectTools(machine)).find(({ family }) => family === "kubernetes");
@@ -53,12 +54,12 @@ test("builds the pinned version into the programs, and reports it to doctor", as
 
   const programs = await resolvePrograms(NAMES, { progress() {}, machine });
   expect(programs.map(({ name, version, source }) => [name, version, source])).toEqual(
-    NAMES.map((name) => [name, PINNED, "go"]),
+    NAMES.map((name) => [name, DEFAULT_VERSION, "go"]),
   );
 
   const after = (await inspectTools(machine)).find(({ family }) => family === "kubernetes");
   expect(after?.state).toBe("ready");
-  expect(after?.versions).toContainEqual({ version: PINNED, built: true, pinned: true });
+  expect(after?.versions).toContainEqual({ version: DEFAULT_VERSION, built: true, pinned: true });
 });
 
 test.for([

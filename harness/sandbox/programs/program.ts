@@ -77,7 +77,7 @@ export interface ProgramGroup {
 
 /** The files that a project publishes for Linux. */
 export interface OfficialRelease {
-  /** The version to download unless the drill names one. Default: that of the Go build. */
+  /** The version to download or build unless the drill names one. Default: that of the pinned go.mod. */
   readonly version?: string;
   /** The address of a program, or of the .tar.gz that contains it. */
   url(version: string, arch: ReleaseArch, program: string): string;
