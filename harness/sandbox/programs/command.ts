@@ -1,11 +1,13 @@
 /** Runs external commands. execa is loaded lazily, because most invocations of Drillbook do not need it. */
 import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import { DrillError } from "../../core/index.ts";
 import { localHost, type ToolHost } from "./program.ts";
 
 export interface CommandOptions {
   readonly cwd?: string;
   readonly environment?: Readonly<Record<string, string>>;
+  readonly input?: Readable;
   readonly signal?: AbortSignal | undefined;
   /** The timeout. Default: none, since builds can take a long time. */
   readonly timeoutMs?: number;
@@ -27,7 +29,7 @@ export async function runCommand(
   args: readonly string[],
   options: CommandOptions = {},
 ): Promise<CommandResult> {
-  const { cwd = process.cwd(), environment, onErrorLine, signal, timeoutMs = 0 } = options;
+  const { cwd = process.cwd(), environment, input, onErrorLine, signal, timeoutMs = 0 } = options;
   const abortError = new DrillError("interrupted", "programs", `Stopped while running ${file}.`);
   if (signal?.aborted === true) throw abortError;
 
@@ -36,7 +38,7 @@ export async function runCommand(
     cwd,
     env: { ...host.environment, ...environment },
     extendEnv: false,
-    stdin: "ignore",
+    ...(input === undefined ? { stdin: "ignore" } : { input }),
     reject: false,
     timeout: timeoutMs,
     // On SIGINT, `go build` removes its temporary folders before it exits.

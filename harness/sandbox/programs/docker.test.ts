@@ -38,11 +38,21 @@ test("builds an image once, and again when its Dockerfile changes", async () => 
   expect(first.reference).toMatch(/^drillbook\/node:[0-9a-f]{12}$/);
   expect(await buildNodeImage(engine)).toEqual({ ...first, progress: [] });
   expect(engine.calls().filter((call) => call.startsWith("build"))).toEqual([
-    `build --tag ${first.reference} --network host --build-arg=BASE=debian:trixie-slim ${engine.imagesDir}/node`,
+    `build --tag ${first.reference} --network host --build-arg=BASE=debian:trixie-slim -`,
   ]);
 
   engine.addImageFile("node/Dockerfile", `${DOCKERFILE}RUN false\n`);
   expect((await buildNodeImage(engine)).reference).not.toBe(first.reference);
+});
+
+test("sends the build context through stdin, since a client from the Snap Store cannot open it", async () => {
+  using engine = fakeEngine({ pulledImage: {} });
+  engine.addImageFile("node/Dockerfile", DOCKERFILE);
+  engine.addImageFile("node/files/etc/motd", "hello");
+
+  await buildNodeImage(engine);
+
+  expect(engine.filesOfLastBuild()).toEqual(["Dockerfile", "files", "files/etc", "files/etc/motd"]);
 });
 
 test("passes the proxy to a build, in the spelling that apt reads", async () => {
@@ -83,7 +93,7 @@ test("pulls an image once, and reports a broken environment if no registry answe
   using other = fakeEngine();
   await expect(ensureImagePulled(await engineOf(other), "kindest/node:v1", { progress })).rejects.toMatchObject({
     code: "environment",
-    message: expect.stringMatching(/no such host.*docker login/),
+    message: expect.stringMatching(/no such host.*`docker pull kindest\/node:v1` yourself/),
   });
 });
 

@@ -3,6 +3,7 @@ import { hash } from "node:crypto";
 import { globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DrillError } from "../../core/index.ts";
+import { packBuildContext } from "./build-context.ts";
 import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
 import { findOnPath, IMAGES_DIR, localHost, type ObtainOptions, type ToolHost } from "./program.ts";
 import { proxySettingsOf } from "./proxy.ts";
@@ -52,7 +53,7 @@ export function dockerClient(machine: ToolHost = localHost()): string | undefine
 export async function dockerCommand(
   { client, host, machine }: Client,
   args: readonly string[],
-  options: Pick<CommandOptions, "environment" | "signal" | "timeoutMs"> = {},
+  options: Pick<CommandOptions, "environment" | "input" | "signal" | "timeoutMs"> = {},
 ): Promise<CommandResult> {
   const environment = { ...options.environment, ...(host !== null && { DOCKER_HOST: host }) };
   return runCommand(machine, client, args, { ...options, environment });
@@ -173,8 +174,9 @@ export async function buildOnlineImage(
   const environment = proxySettingsOf(engine.machine.environment);
   const proxyFlags = Object.keys(environment).map((name) => `--build-arg=${name}`);
 
-  const args = ["build", "--tag", tag, "--network", "host", ...proxyFlags, ...flags, context];
-  return dockerCommand(engine, args, { ...options, environment });
+  const args = ["build", "--tag", tag, "--network", "host", ...proxyFlags, ...flags, "-"];
+  const input = await packBuildContext(context);
+  return dockerCommand(engine, args, { ...options, environment, input });
 }
 
 /**
@@ -195,7 +197,9 @@ export async function ensureImagePulled(
 
   // A registry's message can have several lines, and `error` is only the last.
   const reason = result.stderr.trim() || result.error;
-  const message = `cannot pull ${reference} (${reason}). Check the name, the network and \`docker login\`.`;
+  // In Drillbook's image, the client does not have the user's login. It does share the engine, and so its images.
+  const advice = `Check the name and the network. If the registry needs your login, first run \`docker pull ${reference}\` yourself.`;
+  const message = `cannot pull ${reference} (${reason}). ${advice}`;
   throw new DrillError("environment", "docker", message);
 }
 
