@@ -53,6 +53,14 @@ test("selects cases by scenario name, full name or pattern", async () => {
   expect(await usageOf(async () => select("etcd-quorum-loss.leader"))).toContain("Drills: etcd-quorum-loss.");
 });
 
+test("reports the load error for a case whose scenario does not load", async () => {
+  const failToLoad = async (scenarios: readonly CatalogueEntry[]): Promise<readonly CatalogueEntry[]> =>
+    Promise.resolve(scenarios.map((scenario) => ({ ...scenario, isBadInput: true, loadError: "site.yaml:3: wrong" })));
+  const selection = { known, cwd: "/nowhere", loadDrills: failToLoad, expandCases: false };
+
+  expect(await usageOf(async () => selectDrills(["etcd-bad-snapshot.torn"], selection))).toBe("site.yaml:3: wrong");
+});
+
 test("does not load a single scenario without expandCases", async () => {
   loaded.length = 0;
   expect(await selecting(["etcd-bad-snapshot"], false)).toEqual(["etcd-bad-snapshot"]);

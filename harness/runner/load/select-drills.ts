@@ -1,6 +1,6 @@
 /** Selects drills by name, pattern or path. */
 import picomatch from "picomatch";
-import { badInput, didYouMean, PROGRAM } from "../../core/index.ts";
+import { badInput, didYouMean, DrillError, PROGRAM } from "../../core/index.ts";
 import { scenarioAtPath, scenarioOf, type CatalogueEntry } from "./catalogue.ts";
 
 /** Where `selectDrills` looks for drills, and how it loads them. */
@@ -64,6 +64,12 @@ async function drillsForSelector(selector: string, selection: SelectionContext):
   const drills = await selection.loadDrills([parentScenario]);
   const drill = drills.find((entry) => entry.id === selector);
   if (drill !== undefined) return [drill];
+
+  // A drill.ts that fails to load lists no cases, and its error says more than that the case is unknown.
+  const { isBadInput, loadError } = drills[0] ?? {};
+  if (loadError !== undefined) {
+    throw isBadInput === true ? badInput(loadError) : new DrillError("harness", "load scenario", loadError);
+  }
 
   const cases = drills.map((entry) => entry.id);
   throw badInput(
