@@ -13,7 +13,7 @@ export function addCaptureCommand(program: Command, { exitWith, terminal }: Comm
     .command("capture")
     .summary("copy the configuration of your etcd or kubeadm hosts")
     .description(
-      "Connects to each host over SSH, and runs a read-only script as root or with sudo. Saves the host names, versions, systemd units and settings in a directory called the site, which drills use to build test machines like yours. Credentials are redacted, and anything that you added to the site by hand is kept. Exits with code 3 if you need to edit the site before a drill can use it.",
+      "Connects to each host over SSH, and runs a read-only script as root or with sudo. Saves the host names, versions, systemd units and settings in a directory called the site, which drills use to build test machines like yours. Credentials, and the arguments of programs other than etcd, stay on the hosts. Anything that you added to the site by hand is kept. Exits with code 3 if you need to edit the site before a drill can use it.",
     )
     .argument("[hosts...]", "each machine of the cluster, as HOST or USER@HOST")
     .option("--site <folder>", "directory to write the site to", "site")

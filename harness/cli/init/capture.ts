@@ -46,9 +46,7 @@ export async function capture(
   if (changes.length === 0) say(`${folder} is up to date.`);
 
   for (const note of [...notes, ...notesOnSecrets(captured, folder)]) say("", note);
-  if (changes.length > 0) {
-    say("", "Review these files before you commit them. Redaction can miss a secret in an unusual place.");
-  }
+  if (changes.length > 0) say("", "Review these files before you commit them.");
 
   const missing = needs === undefined ? [] : describeMissing(needs.dependencies, captured.hosts);
   for (const paragraph of [...(completion?.paragraphs ?? []), ...missing]) say("", paragraph);
@@ -63,16 +61,13 @@ export async function capture(
   return 0;
 }
 
-function* notesOnSecrets({ otherCommands, redactions, withheld }: Capture, folder: string): Generator<string> {
+function* notesOnSecrets({ redactions, withheld }: Capture, folder: string): Generator<string> {
   if (withheld.length > 0) {
     yield `The values of ${listOf(withheld)} were not copied from your hosts. If you add a value by hand, the next capture keeps it.`;
   }
 
   const redactedLines = redactions.map(({ line, path }) => `${join(folder, path)}:${line}`);
   yield* paragraphOf("These lines were redacted:", redactedLines);
-
-  const commands = otherCommands.map(({ line, path, text }) => `${join(folder, path)}:${line}: ${text}`);
-  yield* paragraphOf("These lines run something other than etcd. Check their arguments for secrets:", commands);
 }
 
 function loadPlatform(platform: Capture["platform"], folder: string, cwd: string): Platform {

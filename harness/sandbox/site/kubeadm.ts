@@ -10,8 +10,8 @@ function section<Shape extends z.ZodRawShape>(shape: Shape) {
 
 const path = z.string().regex(/^\//, "expected an absolute path.");
 const ARGUMENT = z.strictObject({ name: z.string(), value: z.string() });
-/** v1beta3 has a map, and v1beta4 a list. */
-const ARGUMENTS = z.preprocess(
+/** A component's `extraArgs`. v1beta3 has a map, and v1beta4 a list. */
+export const ARGUMENTS: z.ZodType<KubeadmComponent["extraArgs"]> = z.preprocess(
   (value) => (isMap(value) ? Object.entries(value).map(([name, text]) => ({ name, value: text })) : value || []),
   z.array(ARGUMENT),
 );

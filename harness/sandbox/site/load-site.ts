@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { badInput, docsPath, DrillError, issuesOf, parseYaml, unknownName, type YamlPath } from "../../core/index.ts";
 import { parseCollections, parsePythonRequirements } from "./ansible-requirements.ts";
 import { parseKubeadm } from "./kubeadm.ts";
+import { refusePlaceholders } from "./placeholder.ts";
 import { BUILT_IN_HOST_NAMES, SITE_SCHEMA, type SiteYaml } from "./schema.ts";
 import { SiteFolder } from "./site-folder.ts";
 import type { Site, SiteHost, SiteStub } from "./site.ts";
@@ -21,7 +22,7 @@ interface Problem {
  * Loads a site: its `site.yaml`, and each host's files. It reads nothing outside the project.
  * @param path the site's folder, relative to `base`.
  * @param base a folder of the project, such as `import.meta.dirname`. Default: the working directory.
- * @throws DrillError `usage` with the file and line of each mistake.
+ * @throws DrillError `usage` with the file and line of each mistake, or of each argument that `capture` withheld.
  */
 export function loadSite(path: string, base: string = process.cwd()): Site {
   const folder = new SiteFolder(path, base);
@@ -58,6 +59,12 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
   refuse(stubProblems(stubs, hosts));
 
   const { certificates = [], kubeadm, setup, trackedFiles, users = {}, variables = {}, versions = {} } = yaml;
+  const hostFiles = hosts.flatMap((host) =>
+    Object.entries(host.files).map(([name, { content }]) => ({ file: host.folder + name, content })),
+  );
+  const kubeadmFile = parseFile(kubeadm, folder, (name, content) => ({ file: name, content }));
+  refusePlaceholders(kubeadmFile === undefined ? hostFiles : [...hostFiles, kubeadmFile]);
+
   return {
     folder: folder.path,
     file,

@@ -64,6 +64,17 @@ test("takes only the configuration file's settings if there is one", () => {
   });
 });
 
+test.for([
+  "/usr/bin/ionice -c2 -n 0 nice -n -10 /usr/bin/etcd --name=a",
+  "/bin/sh -ec 'mkdir -p /data; notify a && exec nice /usr/bin/etcd --name=a'",
+])("finds the program behind the wrappers of %s", (command) => {
+  expect(serviceOf({ [UNIT]: `[Service]\nExecStart=${command}\n` })?.command).toEqual(["/usr/bin/etcd", "--name=a"]);
+});
+
+test.for([". /etc/kv.env", "ETCD_NAME=a", "cd /data"])("finds no program if its script first runs %s", (command) => {
+  expect(serviceOf({ [UNIT]: `[Service]\nExecStart=/bin/sh -c '${command}; exec etcd'\n` })).toBeUndefined();
+});
+
 test("finds the program inside bash -c", () => {
   const unit = String.raw`[Service]
 Environment=NAME=one

@@ -20,7 +20,7 @@ export interface SiteService {
   readonly configFile: string | undefined;
   /** The values of each key of its sections, in order, with specifiers such as `%H` replaced. */
   readonly directives: Readonly<Record<string, readonly string[]>>;
-  /** The program and its arguments, with the variables replaced, and without a shell around them. */
+  /** The program and its arguments, with the variables replaced, and without a shell or a wrapper around them. */
   readonly command: readonly string[];
   readonly variables: Readonly<Record<string, string>>;
   /** The effective settings from flags, `ETCD_*` variables or the configuration file, keyed by flag name. */
@@ -33,6 +33,11 @@ type Variables = SiteService["variables"];
 /** In falling precedence (systemd.unit(5)). /lib is a link to /usr/lib. */
 const UNIT_FOLDERS = ["/etc", "/usr/local/lib", "/usr/lib", "/lib"].map((folder) => `${folder}/systemd/system`);
 const SHELLS = new Set(["sh", "bash"]);
+/** These only change how the next program is scheduled or limited. */
+const WRAPPERS = new Set(["chrt", "ionice", "nice", "numactl", "prlimit", "taskset"]);
+const WRAPPER_OPTION = /^(?:-|\d|all$)/;
+/** With these commands, a script could give the program settings that the site does not show. */
+const CHANGES_SETTINGS = new Set([".", "cd", "declare", "eval", "export", "read", "source", "unset"]);
 
 /**
  * Finds the service of a host that starts a program, such as `etcd`. Undefined if there is none.
@@ -83,7 +88,8 @@ function readUnit(host: Host, name: string, unitFiles: readonly string[]): Unit 
   for (const path of environmentFiles) Object.assign(variables, parseEnvironmentFile(textOf(host, path)));
 
   const start = directives.findLast(({ key }) => key === "ExecStart");
-  const command = withoutShell(commandOf(start?.value ?? "", variables), variables);
+  const startCommand = withoutWrappers(commandOf(start?.value ?? "", variables));
+  const command = withoutWrappers(withoutShell(startCommand, variables));
   const place = start === undefined ? host.folder : locationOf(start);
   return { name, place, unitFiles, environmentFiles, directives, command, variables };
 }
@@ -162,14 +168,37 @@ function lookUp(variables: Variables, name: string): string | undefined {
   return Object.hasOwn(variables, name) ? variables[name] : undefined;
 }
 
-/** The units of Fedora and RHEL start `bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd ..."`. */
+function withoutWrappers(command: readonly string[]): readonly string[] {
+  const [program = "", ...args] = command;
+  if (!WRAPPERS.has(posix.basename(program))) return command;
+
+  const start = args.findIndex((word) => !WRAPPER_OPTION.test(word));
+  return start === -1 ? command : withoutWrappers(args.slice(start));
+}
+
+/** The commands of `a; b && c`. */
+function callsOf(script: string): readonly SyntaxNode[] {
+  return parse(script).commands.flatMap(({ command }): readonly SyntaxNode[] =>
+    command.type === "AndOr" ? command.commands : [command],
+  );
+}
+
+function leavesSettings(call: SyntaxNode): boolean {
+  return call.type === "Command" && call.name !== undefined && !CHANGES_SETTINGS.has(call.name.value);
+}
+
+/**
+ * The last command of a script. The units of Fedora and RHEL start `bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd ..."`,
+ * and others `sh -c 'mkdir -p /data; exec etcd ...'`.
+ */
 function withoutShell(command: readonly string[], variables: Variables): readonly string[] {
   const [program = "", flag, script = ""] = command;
-  if (!SHELLS.has(posix.basename(program)) || flag !== "-c") return command;
+  if (!SHELLS.has(posix.basename(program)) || !/^-[eux]*c$/.test(flag ?? "")) return command;
 
-  const [statement, ...otherStatements] = parse(script).commands;
-  const call: SyntaxNode | undefined = statement?.command;
-  if (call?.type !== "Command" || call.name === undefined || otherStatements.length > 0) return command;
+  const calls = callsOf(script);
+  const call = calls.at(-1);
+  if (call?.type !== "Command" || call.name === undefined) return command;
+  if (!calls.slice(0, -1).every(leavesSettings)) return command;
 
   const words = [call.name, ...call.suffix.filter((part) => part.type === "Word")].flatMap(({ text, value }) => {
     const expanded = value.replaceAll(/\$\{?(\w+)\}?/g, (whole, name: string) => lookUp(variables, name) ?? whole);

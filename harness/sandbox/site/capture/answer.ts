@@ -3,7 +3,6 @@ import { z } from "zod";
 import { badInput, issuesOf, printable, unique, WHOLE_VERSION } from "../../../core/index.ts";
 import { BYTE_COUNT, STATED_PROGRAMS } from "../schema.ts";
 import { LOOKUP_RESULTS, type LookupResult } from "./lookup.ts";
-import { redactFile } from "./redact-file.ts";
 
 /** A login script may print other lines before and after these. */
 const FIRST_LINE = "drillbook capture";
@@ -64,7 +63,6 @@ export interface Answer {
   readonly programs: Readonly<Record<string, readonly string[]>>;
   /** The result of each lookup, by its key. */
   readonly found: Readonly<Record<string, LookupResult>>;
-  /** Their secrets are redacted. */
   readonly files: readonly { readonly path: string; readonly content: string }[];
 }
 
@@ -89,8 +87,7 @@ export function parseAnswer(destination: string, output: string): Answer {
     refuseAnswer(destination, `${file?.path.slice(0, 200) ?? String(field)}: ${issue.message.slice(0, 200)}`);
   }
 
-  const answer = ANSWER.parse(fields);
-  return { ...answer, files: answer.files.map((file) => ({ ...file, content: redactFile(file.content) })) };
+  return ANSWER.parse(fields);
 }
 
 /** /lib is a symlink to /usr/lib, and systemd's name for it depends on its version. */

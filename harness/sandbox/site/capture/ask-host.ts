@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { execa } from "execa";
 import { badInput, formatMs, printable, printableLines, redact, shellQuote, unique } from "../../../core/index.ts";
+import { PUBLIC_FLAGS } from "./kubeadm-defaults.ts";
 import { canLookUp, keyOfLookup, type Lookup } from "./lookup.ts";
 
 /** The script needs a few seconds. The rest is for a password or a question about a host key. */
@@ -15,13 +16,25 @@ const DESTINATION = /^(?:\w[\w.@-]*@)?\w[\w.-]*$/;
 /** The login shell need not be one of Bourne's, so `sh` decides. */
 const BASH_AS_ROOT = `sh -c '[ "$(id -u)" = 0 ] && exec bash -s; exec sudo -n bash -s'`;
 
-/** The script that `capture` runs on each host. It omits a lookup whose name is not a plain word or path. */
-export function captureScript(lookups: readonly Lookup[] = []): string {
-  const script = readFileSync(new URL("describe-host.sh", import.meta.url), "utf8");
-  const keys = unique(lookups.filter(canLookUp).map(keyOfLookup));
-  const call = ["main", ...keys.map((key) => shellQuote(key))].join(" \\\n  ");
+const PLAIN_NAME = /^\w[\w.-]*$/;
+
+/**
+ * The script that `capture` runs on each host. It omits a lookup whose name is not a plain word or path.
+ * @param siteNames the users and hosts of the site, which the script does not withhold from a command.
+ */
+export function captureScript(lookups: readonly Lookup[] = [], siteNames: readonly string[] = []): string {
+  const script = readScript("describe-host.sh").replaceAll(/^source (.+)/gm, (_, file: string) => readScript(file));
+
+  const names = siteNames.filter((name) => PLAIN_NAME.test(name)).map((name) => `name:${name}`);
+  const flags = `flags:${PUBLIC_FLAGS.map((flag) => `--${flag}`).join(" ")}`;
+  const args = unique([flags, ...names, ...lookups.filter(canLookUp).map(keyOfLookup)]);
+  const call = ["main", ...args.map((argument) => shellQuote(argument))].join(" \\\n  ");
 
   return script.replace(/^main "\$@"/m, () => call);
+}
+
+function readScript(file: string): string {
+  return readFileSync(new URL(file, import.meta.url), "utf8");
 }
 
 /** @throws DrillError `usage` unless it is `HOST` or `USER@HOST`. */
@@ -32,16 +45,14 @@ export function checkDestination(destination: string): void {
 }
 
 export interface AskOptions {
-  /** What to look for on each host, besides its configuration. */
-  readonly lookups?: readonly Lookup[] | undefined;
   /** The variables for ssh. */
   readonly environment: NodeJS.ProcessEnv;
   /** How long each host may take, including the login. Default: one minute. */
   readonly timeoutMs?: number | undefined;
 }
 
-/** @returns what the host printed. @throws DrillError `usage` if ssh, sudo or the script fails, or takes too long. */
-export async function askHost(destination: string, options: AskOptions): Promise<string> {
+/** @returns what the script printed. @throws DrillError `usage` if ssh, sudo or the script fails, or takes too long. */
+export async function askHost(destination: string, script: string, options: AskOptions): Promise<string> {
   const { environment, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
   const fail = (reason: string): never => {
     throw badInput(`${destination} was not captured, and nothing was written:\n${printableLines(reason.trim())}`);
@@ -49,7 +60,7 @@ export async function askHost(destination: string, options: AskOptions): Promise
 
   const timeout = AbortSignal.timeout(timeoutMs);
   const ssh = execa("ssh", ["-T", destination, BASH_AS_ROOT], {
-    input: captureScript(options.lookups),
+    input: script,
     env: environment,
     maxBuffer: MAX_ANSWER_BYTES,
     cancelSignal: timeout,

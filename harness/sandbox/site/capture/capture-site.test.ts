@@ -1,11 +1,12 @@
 /** Tests how `capture` handles a host's untrusted output. A fake `ssh` that prints a file simulates the host. */
-import { chmodSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { readFiles } from "../../../../fixtures/sites/read-files.ts";
 import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
 import { loadSite } from "../load-site.ts";
+import { PLACEHOLDER } from "../placeholder.ts";
 import { captureSite, type Capture } from "./capture-site.ts";
 
 type Files = Readonly<Record<string, string>>;
@@ -316,17 +317,35 @@ test.for([
   expect(notes).toEqual(expected);
 });
 
-test("lists each command of a unit that runs something other than etcd", async () => {
-  const others = [
-    "ExecStartPre=-/usr/bin/mc alias set a b",
-    "ExecStart=/bin/sh -c etcd",
-    "ExecStop=/bin/etcd ; /bin/x",
-  ];
-  const dropIn = ["[Service]", "ExecStart=", ...others].join("\n");
+test("refuses to load a withheld argument, and keeps its answer until the command changes", async () => {
+  const { capture, site } = createProject();
+  const file = join(site, "hosts/kv-1", DROP_IN);
+  const answerWith = (flag: string): Files => ({
+    "kv-1": memberAnswer(1, { [DROP_IN]: `[Service]\nExecStartPost=redis-cli ${flag} \\\n  ${PLACEHOLDER}` }),
+  });
 
-  const { otherCommands } = await createProject().capture({ "kv-1": memberAnswer(1, { [DROP_IN]: dropIn }) });
+  await capture(answerWith("--password"));
+  expect(() => loadSite(".", site)).toThrow(`${DROP_IN}:3: ExecStartPost=redis-cli --password ${PLACEHOLDER}\nhelp:`);
 
-  expect(otherCommands).toEqual(others.map((text, index) => ({ path: `hosts/kv-1${DROP_IN}`, line: index + 3, text })));
+  writeFileSync(file, readFileSync(file, "utf8").replace(/^(Exec.*)__WITHHELD__/m, "$1test"));
+  expect((await capture(answerWith("--password"))).changes).toEqual([]);
+  expect(() => loadSite(".", site)).not.toThrow();
+
+  await capture(answerWith("-a"));
+  expect(() => loadSite(".", site)).toThrow(`redis-cli -a ${PLACEHOLDER}`);
+});
+
+test("refuses to load a withheld flag of a control plane, and keeps its answer", async () => {
+  const { capture, site } = createProject();
+  const file = join(site, "kubeadm.yaml");
+  const answers = { "cp-1": controlPlaneAnswer("cp-1", [`--client-secret=${PLACEHOLDER}`]) };
+
+  await capture(answers);
+  expect(() => loadSite(".", site)).toThrow(/kubeadm\.yaml:\d+: value: __WITHHELD__/);
+
+  writeFileSync(file, readFileSync(file, "utf8").replace(PLACEHOLDER, "30"));
+  await capture(answers);
+  expect(loadSite(".", site).kubeadm?.scheduler.extraArgs).toEqual([{ name: "client-secret", value: "30" }]);
 });
 
 test("refuses a control character that a manifest spells as an escape", async () => {

@@ -6,17 +6,16 @@ import { badInput, formatBytes, listOf, parseInput, schemaComment, unique } from
 import { isMountPoint, isOnDefaultPath, SITE_SCHEMA, type SiteYaml } from "../schema.ts";
 import { SiteFolder } from "../site-folder.ts";
 import { parseAnswer, type Answer } from "./answer.ts";
-import { askHost, checkDestination, type AskOptions } from "./ask-host.ts";
-import { otherCommandsIn, type UnitCommand } from "./other-commands.ts";
-import { canLookUp, keyOfLookup, type SurveyedHost } from "./lookup.ts";
+import { askHost, captureScript, checkDestination, type AskOptions } from "./ask-host.ts";
+import { canLookUp, keyOfLookup, type Lookup, type SurveyedHost } from "./lookup.ts";
 import { refuseUnexpectedFiles } from "./expected-files.ts";
 import { hostOf, identifyHosts, type CapturedHost, type IdentityReply } from "./identity.ts";
 import { controlPlaneOf, EMPTY_KUBEADM_CONFIGURATION, updateKubeadmConfiguration } from "./kubeadm.ts";
 import { readRecord, writeRecord, type CaptureRecord } from "./record.ts";
-import { redactedLinesIn } from "./redact-file.ts";
+import { redactAnswer, redactedLinesIn } from "./redact-file.ts";
 import { setValue } from "./set-value.ts";
 import { SiteUpdate, type SiteFileChange } from "./site-update.ts";
-import { fillWithheld, withheldNamesIn } from "./withheld.ts";
+import { keepAnswers, withheldNamesIn } from "./withheld.ts";
 
 export const SITE_FILE = "site.yaml";
 const KUBEADM_FILE = "kubeadm.yaml";
@@ -25,6 +24,8 @@ interface CaptureOptions extends AskOptions {
   /** The site's folder, relative to `cwd`. */
   readonly folder: string;
   readonly cwd: string;
+  /** What to look for on each host, besides its configuration. */
+  readonly lookups?: readonly Lookup[] | undefined;
   /** Called before each host is contacted. */
   readonly onHost?: (destination: string) => void;
 }
@@ -43,8 +44,6 @@ export interface Capture {
   readonly withheld: readonly string[];
   /** The lines of the site in which a value was replaced or left empty. */
   readonly redactions: readonly Redaction[];
-  /** The commands of the captured units that run something other than etcd. Redaction may miss a secret in them. */
-  readonly otherCommands: readonly UnitCommand[];
   /** Every host of the site, with its answers to the lookups. */
   readonly hosts: readonly SurveyedHost[];
   /** What could not be captured, and where the hosts differ in something that a site has once. */
@@ -61,14 +60,17 @@ export async function captureSite(destinations: readonly string[], options: Capt
   const folder = new SiteFolder(options.folder, options.cwd);
   const update = new SiteUpdate(folder);
   const site = update.readYaml(SITE_FILE, {});
-  const listed = site.has("hosts") ? parseInput(folder.nameOf(SITE_FILE), SITE_SCHEMA, site.toJS()).hosts : {};
+  const before = site.has("hosts") ? parseInput(folder.nameOf(SITE_FILE), SITE_SCHEMA, site.toJS()) : undefined;
+  const listed = before?.hosts ?? {};
   const record = readRecord(update);
+  const script = captureScript(options.lookups, namesOfSite(destinations, before));
 
   // One at a time, since ssh may ask about a host key or for a password.
   const replies: IdentityReply[] = [];
   for (const destination of destinations) {
     options.onHost?.(destination);
-    const answer = parseAnswer(destination, await askHost(destination, options));
+    const output = await askHost(destination, script, options);
+    const answer = redactAnswer(parseAnswer(destination, output));
 
     refuseUnexpectedFiles(destination, answer);
     replies.push({ destination, answer });
@@ -92,16 +94,25 @@ export async function captureSite(destinations: readonly string[], options: Capt
 
   const withheld = unique(hosts.flatMap(withheldNamesOf)).toSorted();
   const redactions = redactionsIn(update, captured, withheld);
-  const otherCommands = hostFilesOf(captured).flatMap((path) => otherCommandsIn(path, update.readUpdated(path) ?? ""));
   return {
     platform,
     changes: update.apply(),
     withheld,
     redactions,
-    otherCommands,
     hosts: surveyOf(hosts, listed),
     notes,
   };
+}
+
+/** The names of the users and hosts, and the hosts' addresses. */
+function namesOfSite(destinations: readonly string[], site: SiteYaml | undefined): readonly string[] {
+  const hosts = Object.entries(site?.hosts ?? {});
+
+  return [
+    ...destinations.flatMap((destination) => destination.split("@")),
+    ...hosts.flatMap(([name, { address, aliases = [] }]) => [name, address ?? name, ...aliases]),
+    ...Object.keys(site?.users ?? {}),
+  ];
 }
 
 function surveyOf(hosts: readonly CapturedHost[], listed: SiteYaml["hosts"]): readonly SurveyedHost[] {
@@ -288,7 +299,7 @@ function updateFiles(update: SiteUpdate, host: CapturedHost, record: CaptureReco
 
   const lostPaths = (record[name]?.files ?? []).filter((path) => !paths.includes(path));
   for (const path of lostPaths) update.set(inSite(path), undefined);
-  for (const { content, path } of files) update.set(inSite(path), fillWithheld(content, update.read(inSite(path))));
+  for (const { content, path } of files) update.set(inSite(path), keepAnswers(content, update.read(inSite(path))));
 
   const target = hostOf(destination);
   const isOtherAddress = isIP(target) !== 0 && target !== address;

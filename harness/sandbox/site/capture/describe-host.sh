@@ -1,13 +1,11 @@
 #!/bin/bash
 # `drillbook capture` runs this as root on each host. It prints how etcd or kubeadm is set up there, and only reads.
-# It opens no key, no kubeconfig and no data. Of a variable or a key that is no setting, it prints only the name.
+# It opens no key, no kubeconfig and no data. Every file that it prints passes through `withhold`.
 # etcd's user may be hostile, so nothing that it controls is run or followed as root.
 # It avoids here-documents and here-strings, for which bash may write temporary files.
 set -euo pipefail
 export LC_ALL=C PATH=$PATH:/usr/local/bin:/usr/sbin
 
-WITHHELD='<withheld>'
-REDACTED=secret-left-out
 MAX_FILE_BYTES=100000
 MAX_SYMLINKS=40
 # The options with which setpriv switches to the user nobody.
@@ -15,16 +13,7 @@ NOBODY=(--reuid=65534 --regid=65534 --clear-groups)
 # Where packages and installers put etcd and its tools.
 PROGRAM_DIRECTORIES=(/usr/local/{sbin,bin} /usr/{sbin,bin} /snap/bin /root/bin /{opt,usr/local}/*{,/bin})
 MANIFESTS=/etc/kubernetes/manifests
-POD_KEYS=(spec containers name image command args volumeMounts mountPath readOnly volumes hostPath path type)
-# The flags and YAML keys that `etcd --help` does not list (server/embed/config.go, 3.5.21 and 3.6.14).
-UNLISTED_SETTINGS=(config-file {client,peer}-transport-security allowed-{cn,hostname} skip-client-san-verification
-  experimental-snapshot-{catchup,catch-up}-entries)
 
-# The names whose values may leave the machine, between spaces.
-allowed=' '
-
-allow() { allowed+="$* "; }
-is_allowed() { [[ $allowed == *" $1 "* ]]; }
 fail() { echo "$*" >&2 && exit 1; }
 read_line() { IFS= read -r "${1?}" || [[ ${!1} ]]; }
 property() { systemctl show --property="$2" -- "$1" | cut -d= -f2-; }
@@ -33,92 +22,11 @@ flag_of() { tr '\0\n' '  ' <"/proc/$1/cmdline" | sed -En "s/.* --?$2[= ]([^ ]+).
 is_plain_path() { [[ $1 =~ ^(/[A-Za-z0-9_][A-Za-z0-9_.@+-]*)+$ ]]; }
 id_of() { sed -En "s/^$2:\s+([0-9]+).*/\1/p" "/proc/$1/status"; }
 
-# Withholds the values of flags and variables such as --password, and redacts the logins of URLs and of curl or etcdctl.
-# etcd's --initial-cluster-token and --auth-token are no credentials, so \x01 hides their names meanwhile.
-without_credentials() {
-  local name='(pass|passwd|password|passphrase|secret|token|(access|api|secret).?key|discovery|discovery.user)'
-  local value=$'(\\\\?"[^"]*"|\'[^\']*\'|[^[:space:]"\']+)'
-
-  sed -Ez "s/(cluster.tok|--auth-tok|ETCD_AUTH_TOK)(en)/\1\x01\2/gI
-    s/(--[a-z-]*$name)[ \t]+(\\\\\n[ \t]*)?$value/\1=$WITHHELD/gI
-    s/($name=)$value/\1$WITHHELD/gI
-    s/([ =]--?(u|user)[= ]+[\"']?[^[:space:]:\"']+:)[^[:space:]\"']+/\1$REDACTED/g
-    s/(authorization: *)[^[:space:]\"'][^\n\"']*/\1$REDACTED/gI
-    s,://[^/[:space:]]*@,://$REDACTED@,g
-    s/\x01//g"
-}
-
-# Usage: select_variable NAME=VALUE
-select_variable() {
-  local name=${1%%=*}
-  name=${name//[\"\' ]/}
-  if is_allowed "$name"; then printf '%s' "$1"; else printf '%s' "$name=$WITHHELD"; fi
-}
-
-# Keeps a setting that is commented out, since a runbook may switch it on. Other comments may hold anything.
-select_environment() {
-  local line next open_quote=$'^[^=]*= *("([^"\\]|\\\\.)*|\'[^\']*)$'
-
-  while read_line line; do
-    if [[ $line =~ ^\#+\ *(ETCD_[A-Z0-9_]+)=[^\ ]*$ ]] && is_allowed "${BASH_REMATCH[1]}"; then echo "$line"; fi
-    [[ ! $line =~ ^[[:space:]]*[\#\;] ]] || continue
-
-    while [[ $line == *\\ || $line =~ $open_quote ]] && read_line next; do line+=$'\n'$next; done
-    if [[ $line =~ ^[[:space:]]*(export )?([A-Za-z_][A-Za-z0-9_]*\ *=.*) ]]; then
-      echo "${BASH_REMATCH[1]}$(select_variable "${BASH_REMATCH[2]}")"
-    fi
-  done
-}
-
-# Drops comments, and the other lines that systemd ignores.
-select_unit() {
-  local line next words assignment=$'(["\']?[A-Za-z_][A-Za-z0-9_]*=)'
-  local word=$'^([[:space:]]|\\\\\n)*(("([^"\\]|\\\\.)*"|\'[^\']*\'|\\\\[^\n]|[^[:space:]"\'\\])+)(.*)'
-  local unit_syntax='^[[:space:]]*($|\[|[A-Z][A-Za-z0-9_-]*[[:space:]]*=)'
-
-  sed -E '/^\s*[#;]/d' | while read_line line; do
-    while [[ $line == *\\ ]] && read_line next; do line+=$'\n'$next; done
-
-    if [[ $line =~ ^[[:space:]]*(SetCredential[A-Za-z]*|StandardInput(Text|Data))\ *= ]]; then
-      echo "${BASH_REMATCH[1]}=$WITHHELD"
-    elif [[ $line =~ ^[[:space:]]*Environment\ *=(.*) ]]; then
-      line=${BASH_REMATCH[1]} words=''
-      while [[ $line =~ $word ]]; do
-        next=${BASH_REMATCH[2]} line=${BASH_REMATCH[5]}
-        if [[ $next =~ ^$assignment ]]; then words+=" $(select_variable "$next")"; fi
-      done
-      echo "Environment=${words# }"
-    elif [[ $line =~ $unit_syntax ]]; then
-      printf '%s\n' "$line"
-    fi
-  done
-}
-
-# Drops the value of each key that is not allowed, with all lines below it.
-select_yaml() {
-  local line indent has_key=false hidden_column=-1 inline_map='(^ *|[:-] +|\[)\{ *([^ }]|$)'
-  local key=$'^( *(- +)?)["\']?([A-Za-z0-9_][A-Za-z0-9_ ./-]*)["\']?:([[:space:]]|$)'
-
-  sed -E '/^\s*(#|$|---|%YAML)/d; s/\s+#.*//' | while read_line line; do
-    indent=${line%%[! ]*}
-    # The items of a list may start in the column of their key.
-    [[ $line != "$indent- "* ]] || indent+=' '
-    ((hidden_column < 0 || ${#indent} <= hidden_column)) || continue
-
-    hidden_column=-1
-    if [[ $line =~ $key ]] && ! is_allowed "${BASH_REMATCH[3]}"; then
-      hidden_column=${#BASH_REMATCH[1]}
-      line="${BASH_REMATCH[1]}${BASH_REMATCH[3]}: $WITHHELD"
-    elif [[ $line =~ $inline_map ]]; then
-      fail "A map in braces cannot be searched for settings. Write one key on each line."
-    elif [[ $has_key == false && ! $line =~ $key ]]; then
-      fail "The file does not start with a YAML key."
-    fi
-
-    has_key=true
-    printf '%s\n' "$line"
-  done
-}
+# `capture` replaces these two lines with the files. This script needs only `withhold` and the `learn_` functions.
+# shellcheck source-path=SCRIPTDIR
+source withhold-arguments.sh
+# shellcheck source-path=SCRIPTDIR
+source withhold.sh
 
 # Usage: read_as FILE SETPRIV_OPTION...
 # The kernel checks that user's permissions, so no symlink gives access to more than the user has.
@@ -193,14 +101,9 @@ read_as_service() {
   fi
 }
 
-# Usage: filter SELECTOR
-filter() {
-  tr -d '\r' | "$1" | without_credentials | cat -s | sed 's/^/|/'
-}
-
-# Usage: send SELECTOR READER FILE [READER_ARGUMENT...]
+# Usage: send FORMAT READER FILE [READER_ARGUMENT...]
 send() {
-  local selector=$1 file=$3 content
+  local format=$1 file=$3 content
   shift
 
   # A line break in the name would add lines to the answer.
@@ -214,7 +117,7 @@ send() {
   [[ $content != -----BEGIN* ]] || fail "$file holds a key or a certificate instead of settings."
 
   echo "file $file"
-  printf '%s' "$content" | filter "$selector" || fail "$file cannot be captured."
+  printf '%s' "$content" | tr -d '\r' | withhold "$format" | cat -s | sed 's/^/|/' || fail "$file cannot be captured."
 }
 
 # Usage: run_copy NAME ARGUMENT <PROGRAM
@@ -274,31 +177,28 @@ service_of() {
   if [[ $cgroup && $(property "${cgroup##*/}" ControlGroup) == "$cgroup" ]]; then echo "${cgroup##*/}"; fi
 }
 
-# Usage: allow_settings PID UNIT
-allow_settings() {
-  local flags
-  flags=$(run_confined etcd --help <"/proc/$1/exe" | sed -En '/^ +--discovery(-token|-user|-password)?( |$)/d; s/^ +--([a-z0-9-]+).*/\1/p' | xargs)
-  [[ $flags ]] || fail "The etcd of $2 lists no settings for --help."
+# Usage: unit_files_of UNIT
+unit_files_of() {
+  local file
+  property "$1" FragmentPath
 
-  flags+=" ${UNLISTED_SETTINGS[*]}"
-  allow "$flags" "$(echo " $flags" | tr a-z- A-Z_ | sed 's/ / ETCD_/g')"
-  allow "$(property "$2" ExecStart | without_credentials | grep -Eo '\$\{?\w+' | tr -d '{$' | grep -Eiv 'pass|secret' | xargs)"
+  # A drop-in for all services belongs to the operating system, unless it names an environment file.
+  for file in $(property "$1" DropInPaths); do
+    if [[ $file == */$1.d/* || $(read_as_root "$file") == *EnvironmentFile=* ]]; then echo "$file"; fi
+  done
 }
 
 # Usage: send_unit_files UNIT
 send_unit_files() {
-  local file
-  send select_unit read_as_root "$(property "$1" FragmentPath)"
+  local file files
+  mapfile -t files < <(unit_files_of "$1")
 
-  # A drop-in for all services belongs to the operating system, unless it names one of the files below.
-  for file in $(property "$1" DropInPaths); do
-    if [[ $file == */$1.d/* || $(read_as_root "$file") == *EnvironmentFile=* ]]; then
-      send select_unit read_as_root "$file"
-    fi
-  done
+  # A command may use a variable that another file sets.
+  for file in "${files[@]}"; do learn_variables < <(read_as_root "$file" 2>/dev/null | tr -d '\r'); done
+  for file in "${files[@]}"; do send unit read_as_root "$file"; done
 
   for file in $(property "$1" EnvironmentFiles | cut -d' ' -f1); do
-    if [[ -e $file && ! -d $file && ! -c $file ]]; then send select_environment read_as_root "$file"; fi
+    if [[ -e $file && ! -d $file && ! -c $file ]]; then send environment read_as_root "$file"; fi
   done
 }
 
@@ -310,7 +210,7 @@ send_configuration() {
   [[ $file ]] || return 0
 
   [[ $file == /* ]] || file=$(property "$2" WorkingDirectory | sed 's,^[^/]*,,')/$file
-  send select_yaml read_as_service "$(realpath --canonicalize-missing --no-symlinks "$file")" "$1" "$2"
+  send yaml read_as_service "$(realpath --canonicalize-missing --no-symlinks "$file")" "$1" "$2"
 }
 
 # Usage: send_programs UNIT PID
@@ -389,7 +289,7 @@ describe_etcd() {
   send_mounts "$pid"
   send_database_size "$pid"
 
-  allow_settings "$pid" "$unit"
+  learn_settings "$pid" "$unit"
   send_unit_files "$unit"
   send_configuration "$pid" "$unit"
 }
@@ -401,9 +301,8 @@ describe_control_plane() {
     echo "version etcdctl $(read_as_root "$etcdctl" 512M | version_of etcdctl version)"
   fi
 
-  allow "${POD_KEYS[@]}"
   for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do
-    send select_yaml read_as_root "$MANIFESTS/$pod.yaml"
+    send manifest read_as_root "$MANIFESTS/$pod.yaml"
   done
 
   for pid in $(pids_of_root etcd); do
@@ -479,6 +378,8 @@ main() {
     [[ " ${units[*]-} " == *" $unit "* ]] || units+=("$unit")
   done
   kubelet=$(pids_of_root kubelet | sed -n 1p)
+
+  learn_names "$@"
 
   echo "drillbook capture"
   if [[ -f $MANIFESTS/etcd.yaml ]]; then

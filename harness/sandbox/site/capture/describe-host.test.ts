@@ -2,22 +2,27 @@
 import { execa } from "execa";
 import { expect, test } from "vitest";
 import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
+import { PLACEHOLDER } from "../placeholder.ts";
 import { captureScript } from "./ask-host.ts";
 import { fillWithheld } from "./withheld.ts";
 
-const ALLOWED = "ETCD_NAME ETCD_INITIAL_CLUSTER_TOKEN ETCD_AUTH_TOKEN ARGS name log-outputs tls cert-file";
+const ALLOWED =
+  "ETCD_NAME ETCD_INITIAL_CLUSTER_TOKEN ETCD_AUTH_TOKEN ARGS name log-outputs tls cert-file initial-cluster-token";
 
-async function select(selector: string, text: string): Promise<string> {
-  const script = captureScript().replace(/^main .*/m, `allow ${ALLOWED}; filter ${selector}`);
-  const { stdout } = await execa("bash", ["-c", script], { input: text });
+const DIRECTIVES = "Description Environment ExecStart ExecStartPre ExecStop SetCredential User";
 
-  const lines = stdout.split("\n").filter((line) => line.startsWith("|"));
-  return fillWithheld(lines.map((line) => line.slice(1)).join("\n"));
+async function select(format: string, text: string): Promise<string> {
+  const learn = `learn_names name:kv name:kv-2 flags:--feature-gates; allow ${ALLOWED}; directives=' ${DIRECTIVES} '`;
+  const call = `${learn}; learn_variables < <(echo "$TEXT"); echo "$TEXT" | tr -d '\\r' | withhold ${format} | cat -s`;
+  const script = captureScript().replace(/^main .*/ms, () => call);
+  const { stdout } = await execa("bash", { input: script, env: { TEXT: text.trimEnd() } });
+
+  return fillWithheld(stdout).replaceAll(PLACEHOLDER, "?");
 }
 
-async function expectSelection(selector: string, text: string, expected: string): Promise<void> {
-  expect(await select(selector, text)).toBe(expected);
-  expect(await select(selector, `${expected}\n`), "a second capture").toBe(expected);
+async function expectSelection(format: string, text: string, expected: string): Promise<void> {
+  expect(await select(format, text)).toBe(expected);
+  expect(await select(format, expected.replaceAll("?", PLACEHOLDER)), "a second capture").toBe(expected);
 }
 
 test.for([
@@ -27,9 +32,10 @@ test.for([
   ["A='x\nCANARY='\nB=x\\\nCANARY=\nC=it's\nETCD_NAME=a\\\nb", "A=\nB=\nC=\nETCD_NAME=a\\\nb"],
   ['ARGS="--discovery-password CANARY --name a"', 'ARGS="--discovery-password= --name a"'],
   ["ARGS=--discovery-proxy=http://me:CANARY@proxy:80", "ARGS=--discovery-proxy=http://secret-left-out@proxy:80"],
+  ["ETCD_NAME=a # the login is CANARY\nARGS='--name #1'", "ETCD_NAME=a # secret-left-out\nARGS='--name #1'"],
   ["ETCD_INITIAL_CLUSTER_TOKEN=a\nETCD_AUTH_TOKEN=simple", "ETCD_INITIAL_CLUSTER_TOKEN=a\nETCD_AUTH_TOKEN=simple"],
 ] as const)("selects from the environment file %j", async ([text, expected]) => {
-  await expectSelection("select_environment", text, expected);
+  await expectSelection("environment", text, expected);
 });
 
 test.for([
@@ -41,23 +47,78 @@ test.for([
   ["[Service]\nthe login is CANARY\npin=CANARY\nUser=etcd", "[Service]\nUser=etcd"],
   ["Environment=\nSetCredential=db:CANARY", "Environment=\nSetCredential="],
   [
-    "ExecStart=/bin/etcd \\\n#  --old=CANARY \\\n  --initial-cluster-token a \\\n  --discovery-password \\\n  CANARY --key-file=/k",
-    "ExecStart=/bin/etcd \\\n  --initial-cluster-token a \\\n  --discovery-password= --key-file=/k",
+    "Description=CANARY\nX-Note=CANARY\nPassword=CANARY\n[Service] CANARY\nUser=kv # CANARY",
+    "User=kv # secret-left-out",
   ],
   [
-    String.raw`ExecStart=/bin/sh -c "etcd --discovery-token=\"a CANARY\""`,
-    'ExecStart=/bin/sh -c "etcd --discovery-token="',
+    "Environment=A=CANARY B=/etc/hosts C=CANARY D=1 PASSWORD=CANARY\nExecStop=a $A ${B} $PASSWORD\nExecStart=etcd --name $D",
+    "Environment=A=? B=/etc/hosts C= D=1 PASSWORD=?\nExecStop=a $A ${B} $PASSWORD\nExecStart=etcd --name $D",
   ],
   [
-    "ExecStop=/bin/etcdctl --user root:CANARY --endpoints a:1",
-    "ExecStop=/bin/etcdctl --user root:secret-left-out --endpoints a:1",
-  ],
-  [
-    'ExecStop=/bin/curl -H "Authorization: Bearer CANARY" a',
-    'ExecStop=/bin/curl -H "Authorization: secret-left-out" a',
+    "Environment=A=CANARY B=1 C=CANARY\nExecStart=sh -c 'login $A; exec etcd $B --name $(ask $C)'",
+    "Environment=A=? B=1 C=?\nExecStart=sh -c 'login $A; exec etcd $B --name $(ask $C)'",
   ],
 ] as const)("selects from the unit %j", async ([text, expected]) => {
-  await expectSelection("select_unit", text, expected);
+  await expectSelection("unit", text, expected);
+});
+
+test.for([
+  ["redis-cli -a CANARY ping", "redis-cli -a ? ?"],
+  ["-/bin/mysql -pCANARY --user=CANARY --password CANARY -ukv", "-/bin/mysql -p? --user=? --password ? -ukv"],
+  ["a -p \\\n#  CANARY \\\n  CANARY \\\n  -q", "a -p \\\n  ? \\\n  -q"],
+  [`a "x -CANARY" 'x ; CANARY' x;CANARY CANARY== --CANARY $$CANARY`, "a ? ? ? ? ? ?"],
+  ["a /CANARY /CANARY/x /etc/CANARY/x https://kv/CANARY ${URL}/CANARY kv:CANARY", "a ? ? ? ? ? ?"],
+  ["a CANARY ; b CANARY # CANARY", "a ? ; b ? ? ?"],
+  ["a 'x ; CANARY", "a ?"],
+  ["pg_dump -U etcd --name CANARY /CANARY/etcd --name CANARY", "pg_dump -U ? --name ? ? --name ?"],
+  ["etcdctl --user root:CANARY --name CANARY", "etcdctl --user ? --name ?"],
+  [
+    "etcd --name a CANARY --discovery-password CANARY ; b --name CANARY",
+    "etcd --name a ? --discovery-password ? ; b --name ?",
+  ],
+  ["etcd --name=https://me:CANARY@a", "etcd --name=https://secret-left-out@a"],
+  ["env A=CANARY ETCD_NAME=a nice -n 5 b CANARY", "env A=? ETCD_NAME=a nice -n 5 b ?"],
+  ["with-vault --role CANARY /bin/sh -c 'exec etcd --name a'", "with-vault --role ? /bin/sh -c 'exec etcd --name a'"],
+  [
+    "sh -ec 'a CANARY && b -p CANARY | c; exec etcd --name a' CANARY",
+    "sh -ec 'a ? && b -p ? | c; exec etcd --name a' ?",
+  ],
+  [String.raw`sh -c "a \"x; CANARY\" '$CANARY'; etcd --name \"a\""`, String.raw`sh -c "a ? ?; etcd --name \"a\""`],
+  [String.raw`sh -c 'etcd --name a\nb --name CANARY # CANARY'`, String.raw`sh -c 'etcd --name a\nb --name ? '`],
+  ["sh -c 'etcd --name $(b CANARY)'", "sh -c 'etcd --name $(b ?)'"],
+  [`sh -c 'a "$(b "x; CANARY y")"'`, "sh -c 'a ?'"],
+  ["sh -c 'etcd --name \"`b CANARY`\"'", "sh -c 'etcd --name ?'"],
+  [String.raw`sh -c 'a <<END\nCANARY\nEND'`, "sh -c 'a ?'"],
+  [`sh -c 'sh -c "a CANARY"'`, "sh -c 'sh -c ?'"],
+  ["python3 -c 'CANARY'", "python3 -c ?"],
+] as const)("withholds the arguments of %j", async ([command, expected]) => {
+  await expectSelection("unit", `ExecStart=${command}`, `ExecStart=${expected}`);
+});
+
+test.for([
+  "",
+  "/bin/etcd \\\n  --initial-cluster-token a \\\n  --name=%H $ARGS",
+  "/usr/bin/ionice -c2 -n 0 /usr/bin/nice -n -10 taskset -c 0-3 /opt/etcd --name a",
+  String.raw`/bin/bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd --name=\"$NAME\""`,
+  "sh -c 'set -eu; if [ -d /etc ]; then touch /etc/new >/dev/null 2>&1; fi; exec etcd --name a'",
+  "+/bin/chown -R kv:kv /etc/new --from=root",
+  "ssh kv@kv-2 %H",
+])("keeps the command %j", async (command) => {
+  await expectSelection("unit", `ExecStart=${command}`, `ExecStart=${command}`);
+});
+
+test.for([
+  [
+    "command:\n- kube-apiserver\n- --oidc-client-id=CANARY\n- --token=CANARY\n- --v=2\n- --feature-gates=A=true\n- --log=/etc/a",
+    "command:\n- ?\n- --oidc-client-id=?\n- --token=?\n- --v=2\n- --feature-gates=A=true\n- --log=/etc/a",
+  ],
+  [
+    "- command:\n  - etcd\n  - --name=a\n- command:\n  - sh\n  - |\n    b CANARY\n  args:\n  - --name=CANARY",
+    "- command:\n  - ?\n  - --name=a\n- command:\n  - ?\n  - ?\n  args:\n  - --name=?",
+  ],
+  ['args: [a, "--b=x,CANARY", --v=2]', "args: [\n  ?,\n  --b=?,\n  --v=2,\n  ]"],
+] as const)("selects from the manifest %j", async ([text, expected]) => {
+  expect(await select("manifest", text)).toBe(expected);
 });
 
 test.for([
@@ -67,13 +128,13 @@ test.for([
   ["tls:\n- env:\n  - name: CANARY\n  name: a\n- name: b", "tls:\n- env:\n  name: a\n- name: b"],
   ["tls:\n  my key: CANARY\n  cert-file: /c", "tls:\n  my key:\n  cert-file: /c"],
 ] as const)("selects from the YAML %j", async ([text, expected]) => {
-  await expectSelection("select_yaml", text, expected);
+  await expectSelection("yaml", text, expected);
 });
 
 test.for(['{ "name": "a", "note": "CANARY" }', "tls: { cert-file: /c, note: CANARY }", "CANARY"])(
   "refuses to select from the YAML %j",
   async (text) => {
-    const error = await select("select_yaml", text).catch((failure: unknown) => failure);
+    const error = await select("yaml", text).catch((failure: unknown) => failure);
 
     expect(error).toMatchObject({ exitCode: 1, stdout: expect.not.stringContaining("CANARY") });
   },
@@ -95,7 +156,7 @@ test.for([
   if (process.platform !== "linux") context.skip("Run this test on Linux, which has /proc.");
 
   const cwd = writeFiles({ [path]: "12345", "old/member/snap/db": "1234567" });
-  const script = captureScript().replace(/^main .*/m, () => `exec 5<${path}; send_database_size $$`);
+  const script = captureScript().replace(/^main .*/ms, () => `exec 5<${path}; send_database_size $$`);
 
   expect((await execa("bash", { cwd, input: script })).stdout).toBe(expected);
 });
@@ -108,7 +169,7 @@ test.for([
   if (process.platform !== "linux") context.skip("Run this test on Linux, which has /proc.");
 
   const cwd = writeFiles({ "etcd.yaml": '    - etcd\n    - "--advertise-client-urls=https://192.0.2.1:23790"\n' });
-  const script = captureScript().replace(/^main .*/m, () => "is_etcd_of_manifest $$ <etcd.yaml");
+  const script = captureScript().replace(/^main .*/ms, () => "is_etcd_of_manifest $$ <etcd.yaml");
 
   expect(await execa("bash", ["-s", "--", flag], { cwd, input: script, reject: false })).toMatchObject({ exitCode });
 });

@@ -1,4 +1,5 @@
 /** What kubeadm puts into the static pods by itself (cmd/kubeadm/app/phases/{controlplane,etcd}); checked against 1.34. */
+import { unique } from "../../../core/index.ts";
 
 const PKI = "/etc/kubernetes/pki";
 
@@ -108,6 +109,17 @@ export const COMPONENTS: readonly Component[] = [
     ],
   },
 ];
+
+/** The flags whose values are never credentials: those that kubeadm sets, and lists of Kubernetes' own keywords. */
+export const PUBLIC_FLAGS: readonly string[] = unique([
+  ...COMPONENTS.flatMap(({ derivedFlags }) => derivedFlags),
+  ...COMPONENTS.flatMap(({ fixedFlags }) => fixedFlags.map((flag) => flag.replace(/=.*/, ""))),
+  "disable-admission-plugins",
+  "feature-gates",
+  "runtime-config",
+  "tls-cipher-suites",
+  "tls-min-version",
+]);
 
 /** The derived flags that come from a setting which a site cannot have, each with the values of kubeadm and kind. */
 export const USUAL_VALUES: Readonly<Record<string, RegExp>> = {

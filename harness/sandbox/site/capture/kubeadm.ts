@@ -2,9 +2,11 @@
  * Works out kubeadm's configuration from a control plane's static pods. The cluster has that configuration too, but only
  * a kubeconfig opens it, and it lacks what somebody has changed in a manifest.
  */
-import type { Document } from "yaml";
+import { isNode, stringify, type Document } from "yaml";
 import { z } from "zod";
 import { parseInput, parseYaml } from "../../../core/index.ts";
+import { ARGUMENTS } from "../kubeadm.ts";
+import { PLACEHOLDER } from "../placeholder.ts";
 import { VISIBLE_TEXT, type Answer } from "./answer.ts";
 import { COMPONENTS, DEFAULT_VOLUMES, USUAL_VALUES } from "./kubeadm-defaults.ts";
 import { setValue } from "./set-value.ts";
@@ -98,13 +100,29 @@ export function updateKubeadmConfiguration(document: Document, { dataDir, extras
   const hasArgumentMaps = document.get("apiVersion") === "kubeadm.k8s.io/v1beta3";
   setValue(document, ["etcd", "local", "dataDir"], dataDir);
 
-  for (const { args, path, volumes } of extras) {
+  for (const { args: capturedArgs, path, volumes } of extras) {
+    const args = withAnswers(capturedArgs, document.getIn([...path, "extraArgs"]));
     const extraArgs = hasArgumentMaps ? Object.fromEntries(args.map(({ name, value }) => [name, value])) : args;
     setValue(document, [...path, "extraArgs"], args.length > 0 ? extraArgs : undefined);
 
     // kubeadm has no such field for etcd.
     if (path[0] !== "etcd") setValue(document, [...path, "extraVolumes"], volumes.length > 0 ? volumes : undefined);
   }
+}
+
+/** Gives each withheld flag the value that it has in the site. */
+function withAnswers(args: readonly Argument[], extraArgs: unknown): readonly Argument[] {
+  // A site's scalars are strings, also an answer such as `30` without quotes.
+  const { value } = parseYaml("extraArgs", isNode(extraArgs) ? stringify(extraArgs) : "");
+  const inSite = ARGUMENTS.safeParse(value).data ?? [];
+
+  return args.map((flag, index) => {
+    if (flag.value !== PLACEHOLDER) return flag;
+
+    // A flag such as --oidc-required-claim may be repeated.
+    const repetition = args.slice(0, index).filter(({ name }) => name === flag.name).length;
+    return inSite.filter(({ name }) => name === flag.name)[repetition] ?? flag;
+  });
 }
 
 /** Sorted by name, as kubeadm does. */

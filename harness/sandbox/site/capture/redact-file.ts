@@ -1,7 +1,9 @@
 /** Passes a captured file through the shared filter, which knows more kinds of secrets than the script on the host. */
 import { secretFinder } from "../../../core/index.ts";
+import { PLACEHOLDER } from "../placeholder.ts";
+import type { Answer } from "./answer.ts";
 
-/** One plain word, so that a command or a YAML file keeps its structure. describe-host.sh uses it, too. */
+/** One plain word, so that a command or a YAML file keeps its structure. withhold.sh uses it, too. */
 const REDACTED = "secret-left-out";
 
 const CONTINUATION_OR_CHARACTER = /[ \t]{0,80}\\\n[ \t]*|./gs;
@@ -10,6 +12,11 @@ const NAME_WITHOUT_VALUE = /(?<![\w-])[\w-]+(?==["']?(?:\s|$)|:$)/g;
 const QUOTED = /^(\\?["']).*\1$/s;
 /** The values of these directives are the names and paths of credentials (systemd.exec(5)). */
 const CREDENTIAL_REFERENCE = /^(?:Load|Import)Credential=$/;
+
+/** Redacts each file of a host's answer. */
+export function redactAnswer(answer: Answer): Answer {
+  return { ...answer, files: answer.files.map((file) => ({ ...file, content: redactFile(file.content) })) };
+}
 
 export function redactFile(content: string): string {
   // The filter must see each command on one line, since a secret may stand on the line below its flag.
@@ -21,6 +28,8 @@ export function redactFile(content: string): string {
   for (const { end, start } of secretFinder().find(joined)) {
     const lineStart = joined.lastIndexOf("\n", start) + 1;
     if (CREDENTIAL_REFERENCE.test(joined.slice(lineStart, start))) continue;
+    // The host has withheld this value already, and the user must still be asked for it.
+    if (joined.slice(start, end).includes(PLACEHOLDER)) continue;
 
     const quote = QUOTED.exec(joined.slice(start, end))?.[1] ?? "";
     redacted += parts.slice(offset, start).join("") + quote + REDACTED + quote;

@@ -13,6 +13,7 @@ import {
 } from "../../../../fixtures/sites/capture-cluster.ts";
 import { readFiles } from "../../../../fixtures/sites/read-files.ts";
 import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
+import { EXIT_OPEN_QUESTIONS } from "../../../cli/read/command.ts";
 import { captureSite } from "../index.ts";
 
 type Files = Readonly<Record<string, string>>;
@@ -86,6 +87,36 @@ test.for(LAYOUTS)(
     expect(second.files).toEqual(first.files);
   },
 );
+
+test("withholds a command's arguments, drills with the answer, and keeps it in the next capture", async (context) => {
+  const site = readFiles(join(FIXTURES, "flags"));
+  const unit = "hosts/db1/etc/systemd/system/etcd.service";
+  const siteYaml = `${site["site.yaml"]}stubs: [/usr/local/bin/redis-cli]\n`;
+  const commands = "ExecStartPost=redis-cli -a zqSecret1 ping\nExecStart=/usr/bin/nice -n 1 ";
+  const production = { ...site, "site.yaml": siteYaml, [unit]: site[unit]?.replace("ExecStart=", commands) ?? "" };
+  const drills = below("drills", readFiles(join(FIXTURES, "drills")));
+  const project = writeFiles({
+    "drillbook.config.json": "{}",
+    "site/site.yaml": siteYaml,
+    "drills/disasters.ts": drills["drills/disasters.ts"] ?? "",
+    ...below("drills/flags", readFiles(join(FIXTURES, "drills/flags"))),
+    "drills/flags/drill.ts": drills["drills/flags/drill.ts"]?.replace("../../flags", "../../site") ?? "",
+  });
+
+  {
+    await using hosts = await startHosts(context, production);
+    const { files, output, sent } = await captureInto(project, hosts.names, hosts.environment, EXIT_OPEN_QUESTIONS);
+    expect(sent + output + Object.values(files).join()).not.toContain("zqSecret1");
+    expect(output).toContain(`${unit}:4: ExecStartPost=redis-cli -a __WITHHELD__ __WITHHELD__\n`);
+
+    const answered = files[unit]?.replace(/^ExecStartPost=.*/m, "ExecStartPost=redis-cli -a test ping") ?? "";
+    writeFileSync(join(project, "site", unit), answered);
+    expect((await captureInto(project, hosts.names, hosts.environment)).files).toEqual({ ...files, [unit]: answered });
+  }
+
+  const { output, result } = await runCase(project, "flags.restore");
+  expect(result.outcome, output).toBe("passed");
+});
 
 test("captures through sudo, and not from a host with an unknown key", async (context) => {
   const site = readFiles(join(FIXTURES, "yaml"));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { fillWithheld } from "./withheld.ts";
+import { fillWithheld, keepAnswers } from "./withheld.ts";
 
 test.for([
   ["A=<withheld>\nB=<withheld>", "XA=1\nB=two words\n", "A=\nB=two words"],
@@ -9,4 +9,30 @@ test.for([
   ["region: <withheld>\nzone: <withheld>", "region: north\n", "region: north\nzone:"],
 ] as const)("fills %j from %j", ([content, siteContent, expected]) => {
   expect(fillWithheld(content, siteContent)).toBe(expected);
+});
+
+const COMMAND = "ExecStop=a __WITHHELD__\n";
+const UNIT = `[Service]\n${COMMAND}ExecStop=b\n${COMMAND}User=kv\n`;
+
+test.for([
+  { edit: "left open", answer: COMMAND },
+  { edit: "filled in", answer: "ExecStop=a test\n" },
+  { edit: "commented out", answer: `#${COMMAND}` },
+  { edit: "deleted", answer: "" },
+  { edit: "rewritten", answer: "ExecStop=c \\\n  d\nExecStop=e\n" },
+])("keeps a command that was $edit, although the host has changed another", ({ answer }) => {
+  const answered = keepAnswers(UNIT).replace(`\n${COMMAND}`, `\n${answer}`);
+
+  expect(keepAnswers(UNIT.replace("=b", "=new"), answered)).toBe(answered.replace("=b", "=new"));
+});
+
+test("takes no answer from a command that an earlier version copied whole", () => {
+  expect(keepAnswers("ExecStop=a --key=__WITHHELD__\n", "ExecStop=a --key=CANARY\n")).not.toContain("CANARY");
+});
+
+test.for([
+  ["A=__WITHHELD__\nB=__WITHHELD__\n", "A=two words\n", "A=two words\nB=__WITHHELD__\n"],
+  ["Environment=A=__WITHHELD__ B=__WITHHELD__\n", 'Environment="A=1 2" B=\n', 'Environment="A=1 2" B=\n'],
+] as const)("answers the variables of %j from %j", ([content, siteContent, expected]) => {
+  expect(keepAnswers(content, siteContent)).toBe(expected);
 });
