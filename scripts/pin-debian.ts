@@ -25,7 +25,7 @@ writeFileSync(join(host.pinsDir, PINS_FILE), `${JSON.stringify(pins, null, 2)}\n
 
 async function pin(release: string, arch: string, names: readonly string[]): Promise<void> {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-pins-"));
-  const apt = execa({ env: { APT_CONFIG: writeAptConfiguration(folder.path, debianMirrorOf(host), release) } });
+  const apt = execa({ env: { APT_CONFIG: writeAptConfiguration(host, folder.path, debianMirrorOf(host), release) } });
   const flags = ["-o", `APT::Architecture=${arch}`, "-o", `APT::Architectures=${arch}`];
 
   await apt`apt-get ${flags} update --error-on=any`;

@@ -9,6 +9,13 @@ import { homedir, userInfo } from "node:os";
 import { isAbsolute, join } from "node:path";
 import process from "node:process";
 
+/** The system's store on Debian, Red Hat and SUSE. Node 20 has no function that reads it. */
+const SYSTEM_CA_FILES = [
+  "/etc/ssl/certs/ca-certificates.crt",
+  "/etc/pki/tls/certs/ca-bundle.crt",
+  "/etc/ssl/ca-bundle.pem",
+];
+
 /**
  * Returns the path of the binary in this npm package, which is downloaded once, with the user's npm settings.
  * @throws if the download fails, or is not the pinned one.
@@ -22,7 +29,7 @@ export function fetchNode(name, { integrity, version }) {
   const scratch = mkdtempSync(join(cache, ".unfinished-"));
   try {
     const args = ["pack", "--silent", "--pack-destination", scratch, `${name}@${version}`];
-    const tarball = join(scratch, execFileSync("npm", args, { encoding: "utf8" }).trim());
+    const tarball = join(scratch, execFileSync("npm", args, { encoding: "utf8", env: npmEnvironment() }).trim());
 
     const digest = createHash("sha512").update(readFileSync(tarball)).digest("base64");
     if (`sha512-${digest}` !== integrity) throw new Error(`${name}@${version} has a wrong checksum`);
@@ -33,6 +40,13 @@ export function fetchNode(name, { integrity, version }) {
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
+}
+
+/** npm ignores the CAs that curl trusts, unless NODE_EXTRA_CA_CERTS names their file. */
+function npmEnvironment() {
+  const { CURL_CA_BUNDLE, NODE_EXTRA_CA_CERTS, SSL_CERT_FILE } = process.env;
+  const files = [NODE_EXTRA_CA_CERTS, CURL_CA_BUNDLE, SSL_CERT_FILE, ...SYSTEM_CA_FILES];
+  return { ...process.env, NODE_EXTRA_CA_CERTS: files.find((file) => file && existsSync(file)) };
 }
 
 /** The cache of core/own-folder.ts. Under sudo, HOME may be another user's. */

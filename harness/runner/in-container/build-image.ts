@@ -1,13 +1,13 @@
 /** Pulls or builds the image. */
 import { hash } from "node:crypto";
-import { cpSync, mkdtempDisposableSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempDisposableSync, readFileSync, renameSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DrillError, tryOr } from "../../core/index.ts";
+import { DrillError } from "../../core/index.ts";
 import {
   BASE_IMAGE,
-  buildOnlineImage,
+  buildOnBase,
   dockerCommand,
   ensureImagePulled,
   ensurePackageLayer,
@@ -16,13 +16,18 @@ import {
   localHost,
   nameOnBase,
   outputOf,
-  runCommand,
+  runPackageManager,
   type DockerEngine,
 } from "../../sandbox/programs/index.ts";
-import { CERTIFICATE_VARIABLES } from "./variables.ts";
 
 const DOCKERFILE = join(IMAGES_DIR, "runner/Dockerfile");
 const PINS_FILE = join(IMAGES_DIR, "runner/npm-packages.json");
+
+/**
+ * GOPROXY may hold a password. Docker records every build argument in an image's history, except those for proxies,
+ * and its classic builder has no secrets. So the value travels as the FTP proxy, which the build does not need.
+ */
+const GOPROXY_BUILD_ARGS = ["HAS_HIDDEN_GOPROXY=1", "FTP_PROXY", "ftp_proxy"];
 
 type Pins = Readonly<Record<string, { readonly spec: string; readonly integrity: string }>>;
 
@@ -96,20 +101,27 @@ export async function buildTarget(engine: DockerEngine, build: Build, options: F
   await writeContext(contextDir, [arch], signal);
 
   // Only BuildKit sets TARGETARCH by itself.
-  const buildArgs = [`TARGETARCH=${arch}`, "GOPROXY", `BASE=${base}`];
+  const buildArgs = [`TARGETARCH=${arch}`, ...GOPROXY_BUILD_ARGS];
   const flags = ["--force-rm", `--target=${target}`, ...buildArgs.map((value) => `--build-arg=${value}`)];
 
-  const { ok, stderr, stdout } = await buildOnlineImage(engine, { tag, context: contextDir, flags }, { signal });
+  const image = { tag, base, context: contextDir, flags };
+  const { ok, stderr, stdout } = await buildOnBase(withHiddenGoProxy(engine), image, { signal });
   if (ok) return;
 
   const lastLines = `${stdout}\n${stderr}`.trim().split("\n").slice(-12);
   throw new DrillError("environment", "image", `docker build of ${DOCKERFILE} failed:\n${lastLines.join("\n")}`);
 }
 
-/** Node comes through npm, which knows the user's registry and certificates. */
+/** The engine with the values of `GOPROXY_BUILD_ARGS` in its client's environment. */
+function withHiddenGoProxy(engine: DockerEngine): DockerEngine {
+  const { GOPROXY = "" } = engine.machine.environment;
+  const environment = { ...engine.machine.environment, FTP_PROXY: GOPROXY, ftp_proxy: GOPROXY };
+  return { ...engine, machine: { ...engine.machine, environment } };
+}
+
+/** Node comes through npm, which knows the user's registry. */
 export async function writeContext(folder: string, archs: readonly string[], signal?: AbortSignal): Promise<void> {
   cpSync(DOCKERFILE, join(folder, "Dockerfile"));
-  writeFileSync(join(folder, "certificates.pem"), trustedCertificates());
 
   const pins = JSON.parse(readFileSync(PINS_FILE, "utf8")) as Pins;
 
@@ -118,7 +130,7 @@ export async function writeContext(folder: string, archs: readonly string[], sig
     if (pin === undefined) throw new DrillError("environment", "image", "The image needs amd64 or arm64.");
 
     const args = ["pack", "--loglevel=error", "--pack-destination", folder, pin.spec];
-    const result = await runCommand(localHost(), "npm", args, { signal });
+    const result = await runPackageManager(localHost(), "npm", args, { signal });
     const tarball = join(folder, outputOf(`npm pack ${pin.spec}`, result));
 
     if (`sha512-${hash("sha512", readFileSync(tarball), "base64")}` !== pin.integrity) {
@@ -126,10 +138,4 @@ export async function writeContext(folder: string, archs: readonly string[], sig
     }
     renameSync(tarball, join(folder, `${name}.tgz`));
   }
-}
-
-/** The certificates that the user trusts for downloads, such as a proxy's. Only the stage that fetches Go gets them. */
-function trustedCertificates(): string {
-  const files = new Set(CERTIFICATE_VARIABLES.flatMap((name) => process.env[name] ?? []));
-  return [...files].map((file) => tryOr(() => readFileSync(file, "utf8"), "")).join("\n");
 }

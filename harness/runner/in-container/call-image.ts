@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { DrillError, messageOf, OutputTail, tryOr } from "../../core/index.ts";
 import type { Pause } from "../../drill/debug/pause.ts";
 import type { InterventionChoice } from "../../ledger/index.ts";
+import { trustedCertificates } from "../../sandbox/programs/index.ts";
 import type { Events } from "../events.ts";
 import type { Interrupts } from "../interrupts.ts";
 import type { Reporter } from "../reporter.ts";
@@ -34,6 +35,8 @@ export interface ClientFunctions {
 export interface WorkerFunctions {
   /** Gives the reports to the owner of this folder. */
   adoptOwnerOf(probeDir: string): void;
+  /** Makes downloads trust the CAs of this PEM text. A mounted file would have to be visible to the engine. */
+  trustCertificates(pem: string): void;
   run(call: TaskCall): Promise<{ readonly result: unknown; readonly keepsCluster: boolean }>;
   interrupt(kind: keyof Interrupts): void;
 }
@@ -75,6 +78,7 @@ export async function callImage<Name extends TaskName>(
 
   try {
     if (probeDir !== undefined) await worker.adoptOwnerOf(probeDir);
+    await worker.trustCertificates(trustedCertificates(process.env));
 
     const { keepsCluster, result } = await worker.run(call);
     // The container goes on without its client.

@@ -1,14 +1,14 @@
 /** Starts a program of this package in the image, beside the user's engine. */
 // Not execa: with `--keep`, this process must let go of a container that goes on.
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
-import { existsSync, realpathSync } from "node:fs";
+import { realpathSync } from "node:fs";
 import { extname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { PROGRAM } from "../../core/index.ts";
 import { engineEnvironment, runDocker } from "../../sandbox/machine/index.ts";
 import { DEFAULT_SOCKET, type ImageEngine } from "./engine.ts";
 import { bindFlag, mountsFor, requestedMounts } from "./mounts.ts";
-import { CERTIFICATE_VARIABLES, passedVariables } from "./variables.ts";
+import { passedVariables } from "./variables.ts";
 
 const PACKAGE_DIR = resolve(fileURLToPath(new URL("../../..", import.meta.url)));
 
@@ -42,6 +42,7 @@ export async function startContainer(
 ): Promise<ChildProcessWithoutNullStreams> {
   const mounts = mountsFor([PACKAGE_DIR, cwd, ...paths, ...requestedMounts(process.cwd())]);
   const file = fileURLToPath(new URL(`${program}${extname(import.meta.url)}`, import.meta.url));
+  const variables = passedVariables();
 
   const flags = [
     "--rm",
@@ -54,26 +55,15 @@ export async function startContainer(
     ...mounts.map((path) => bindFlag(realpathSync(path), path)),
     bindFlag(engine.socket, DEFAULT_SOCKET),
     // Without their values, which `ps` would show.
-    ...passedVariables().map((variable) => `--env=${variable}`),
+    ...Object.keys(variables).map((variable) => `--env=${variable}`),
     `--env=DRILLBOOK_COMMAND=${PROGRAM}`,
     // With the host's processes, init is not PID 1.
     "--env=TINI_SUBREAPER=1",
-    ...certificateFlags(),
     ...(await storageFlags(engine)),
   ];
 
-  const env = { ...process.env, ...engineEnvironment(engine) };
+  const env = { ...process.env, ...variables, ...engineEnvironment(engine) };
   return spawn(engine.client, ["run", ...flags, name, file, ...args], { env, detached: true });
-}
-
-function certificateFlags(): readonly string[] {
-  return CERTIFICATE_VARIABLES.flatMap((variable) => {
-    const file = process.env[variable] ?? "";
-    if (!existsSync(file)) return [];
-
-    const target = `/etc/drillbook/${variable}`;
-    return [`${bindFlag(realpathSync(file), target)},readonly`, `--env=${variable}=${target}`];
-  });
 }
 
 /** Each user's cache and state are in a volume. It is mounted where the engine has it, so that both mean the same paths. */

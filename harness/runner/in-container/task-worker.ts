@@ -1,9 +1,12 @@
 /** The container's program: runs one task for the user's process. If that process dies, it stops as after Ctrl-C. */
 import { addAbortListener, once } from "node:events";
-import { existsSync, rmdirSync, statSync } from "node:fs";
+import { existsSync, rmdirSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { DrillError, exec, messageOf } from "../../core/index.ts";
 import { readEntry } from "../../sandbox/machine/index.ts";
+import { certificateSettingsOf } from "../../sandbox/programs/index.ts";
 import { HOOKS } from "../load/load-reporters.ts";
 import type { Reporter } from "../reporter.ts";
 import { createdRunFolders } from "../results/run-folder.ts";
@@ -23,7 +26,12 @@ const endedRunIds: string[] = [];
 let owner: string | undefined;
 let running: ReturnType<typeof run> | undefined;
 
-const functions: WorkerFunctions = { adoptOwnerOf, interrupt, run: async (call) => (running = run(call)) };
+const functions: WorkerFunctions = {
+  adoptOwnerOf,
+  interrupt,
+  trustCertificates,
+  run: async (call) => (running = run(call)),
+};
 const client = openChannel<ClientFunctions, WorkerFunctions>(functions, process.stdin, process.stdout);
 
 // `docker stop` sends this.
@@ -54,6 +62,12 @@ function adoptOwnerOf(probeDir: string): void {
   const { gid, uid } = statSync(probeDir);
   owner = `${uid}:${gid}`;
   rmdirSync(probeDir);
+}
+
+function trustCertificates(pem: string): void {
+  const file = join(tmpdir(), "certificates.pem");
+  writeFileSync(file, pem);
+  Object.assign(process.env, certificateSettingsOf(file));
 }
 
 async function run({ request, task }: TaskCall): ReturnType<WorkerFunctions["run"]> {

@@ -8,7 +8,8 @@ import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DrillError } from "../../core/index.ts";
 import { ensureCachedFolder } from "./cache.ts";
-import { runCommand, type CommandOptions } from "./command.ts";
+import { type CommandOptions } from "./command.ts";
+import { runPackageManager } from "./package-manager.ts";
 import { localHost, type Programs, type ResolvedProgram } from "./program.ts";
 import { resolvePrograms, type ResolveOptions } from "./resolve.ts";
 import { PYTHON, pythonTag } from "./source-pypi.ts";
@@ -127,7 +128,7 @@ async function runDownload(
   commandOptions: CommandOptions & { readonly cwd: string },
   { machine = localHost(), signal }: ResolveOptions,
 ): Promise<void> {
-  const { error, ok, stderr } = await runCommand(machine, PYTHON, args, { ...commandOptions, signal });
+  const { error, ok, stderr } = await runPackageManager(machine, PYTHON, args, { ...commandOptions, signal });
   if (ok) return;
 
   const reason = stderr.trim().split("\n").slice(-3).join("\n") || error;

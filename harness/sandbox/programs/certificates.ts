@@ -36,6 +36,11 @@ export function trustedCertificates(environment: ToolHost["environment"]): strin
   return unique(valid).join("");
 }
 
+/** The variables that make programs trust the CAs in `file`. */
+export function certificateSettingsOf(file: string): Readonly<Record<string, string>> {
+  return Object.fromEntries(CERTIFICATE_VARIABLES.map((name) => [name, file]));
+}
+
 function filesIn(folder: string): readonly string[] {
   return tryOr(() => readdirSync(folder), []).map((name) => join(folder, name));
 }

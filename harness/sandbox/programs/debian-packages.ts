@@ -4,9 +4,11 @@ import { globSync, mkdirSync, readdirSync, readFileSync, realpathSync, writeFile
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { DrillError, tryOr } from "../../core/index.ts";
+import { trustedCertificates } from "./certificates.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { arePinned, unpackPinned, type PackageRequest, type UnpackedPackage } from "./debian-pins.ts";
 import { findOnPath, type ToolHost } from "./program.ts";
+import { proxySettingsOf } from "./proxy.ts";
 
 const DEBIAN_KEYRING = "/usr/share/keyrings/debian-archive-keyring.gpg";
 const DPKG_QUERY_TIMEOUT_MS = 20_000;
@@ -50,7 +52,8 @@ export async function unpackPackages(host: ToolHost, options: PackageRequest): P
   if (whyAptUnavailable(host) !== undefined && arePinned(host, options)) return unpackPinned(host, options);
 
   const { release, packages, folder, signal } = options;
-  const environment = { APT_CONFIG: writeAptConfiguration(folder, debianMirrorOf(host), release) };
+  const configuration = writeAptConfiguration(host, folder, debianMirrorOf(host), release);
+  const environment = { ...proxySettingsOf(host.environment), APT_CONFIG: configuration };
   const run = async (file: string, ...args: string[]): Promise<string> =>
     outputOf([file, ...args].join(" "), await runCommand(host, file, args, { cwd: folder, environment, signal }));
 
@@ -115,7 +118,7 @@ function readStanza(stanza: string): AptSource {
   return { uri, suites: field("Suites") ?? "", components, signedBy: field("Signed-By") };
 }
 
-export function writeAptConfiguration(stateDir: string, mirror: string, release: string): string {
+export function writeAptConfiguration(host: ToolHost, stateDir: string, mirror: string, release: string): string {
   for (const folder of ["lists/partial", "cache/archives/partial", "none", "unpacked"]) {
     mkdirSync(join(stateDir, folder), { recursive: true });
   }
@@ -123,6 +126,7 @@ export function writeAptConfiguration(stateDir: string, mirror: string, release:
   writeFileSync(join(stateDir, "sources.list"), `deb [signed-by=${DEBIAN_KEYRING}] ${mirror} ${release} main\n`);
   // With an empty dpkg status file, apt treats no package as installed.
   writeFileSync(join(stateDir, "status"), "");
+  writeFileSync(join(stateDir, "certificates.pem"), trustedCertificates(host.environment));
 
   const settings: Record<string, string> = {
     "Dir::Etc::sourcelist": join(stateDir, "sources.list"),
@@ -133,6 +137,7 @@ export function writeAptConfiguration(stateDir: string, mirror: string, release:
     "Dir::State::lists": join(stateDir, "lists"),
     "Dir::State::status": join(stateDir, "status"),
     "Dir::Cache": join(stateDir, "cache"),
+    "Acquire::https::CaInfo": join(stateDir, "certificates.pem"),
     // Accept expired release files, which archived mirrors serve. The signature is still checked.
     "Acquire::Check-Valid-Until": "false",
     // Download as root, because apt's default user `_apt` cannot write to our private folder.

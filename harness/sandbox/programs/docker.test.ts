@@ -16,6 +16,12 @@ async function buildNodeImage(machine: FakeEngine, signal?: AbortSignal) {
   return { reference: await ensureImageBuilt(await engineOf(machine), "node", options), progress };
 }
 
+/** One build adds the host's CAs to the base, builds on that layer, and removes the layer's name. */
+function buildCallsOn(base: string): readonly unknown[] {
+  const parts = [`BASE=${base} `, "BASE=drillbook/certificates:", "image rm drillbook/certificates:"];
+  return parts.map((part) => expect.stringContaining(part));
+}
+
 test.each<readonly [string, readonly string[], string | undefined, object]>([
   ["the default engine without DOCKER_HOST", ["default"], undefined, { host: null }],
   ["the engine that DOCKER_HOST names", ["tcp://x", "default"], "tcp://x", { host: "tcp://x" }],
@@ -38,7 +44,10 @@ test("builds an image once, and again when its Dockerfile changes", async () => 
   expect(first.reference).toMatch(/^drillbook\/node:[0-9a-f]{12}$/);
   expect(await buildNodeImage(engine)).toEqual({ ...first, progress: [] });
   expect(engine.calls().filter((call) => call.startsWith("build"))).toEqual([
-    `build --tag ${first.reference} --network host --build-arg=BASE=debian:trixie-slim -`,
+    expect.stringMatching(
+      /^build --tag drillbook\/certificates:\S+ --network host --build-arg=BASE=debian:trixie-slim -$/,
+    ),
+    expect.stringContaining(`build --tag ${first.reference} --network host --build-arg=BASE=drillbook/certificates:`),
   ]);
 
   engine.addImageFile("node/Dockerfile", `${DOCKERFILE}RUN false\n`);
@@ -140,7 +149,7 @@ test("pulls and builds again if 0.5.0 left an imitation, and an image on top of 
 
   await ensureImage(await engineOf(fake), NODE_ON_KIND, SILENT);
 
-  expect(fake.changes()).toEqual([`pull --quiet ${KIND_BASE}`, expect.stringContaining(`BASE=${KIND_BASE} `)]);
+  expect(fake.changes()).toEqual([`pull --quiet ${KIND_BASE}`, ...buildCallsOn(KIND_BASE)]);
 });
 
 test("builds on a contributor's imitation only until the engine has the official image", async () => {
@@ -154,8 +163,5 @@ test("builds on a contributor's imitation only until the engine has the official
   fake.addImage(KIND_BASE, {});
   expect(await ensureImage(engine, NODE_ON_KIND, SILENT)).not.toContain("imitation");
 
-  expect(fake.changes()).toEqual([
-    expect.stringContaining("BASE=drillbook/imitation/kindest/node:v1 "),
-    expect.stringContaining(`BASE=${KIND_BASE} `),
-  ]);
+  expect(fake.changes()).toEqual([...buildCallsOn("drillbook/imitation/kindest/node:v1"), ...buildCallsOn(KIND_BASE)]);
 });

@@ -1,9 +1,11 @@
 /** Finds a running Docker engine and provides a drill's images. */
-import { hash } from "node:crypto";
-import { globSync, readFileSync, statSync } from "node:fs";
+import { hash, randomUUID } from "node:crypto";
+import { chmodSync, cpSync, globSync, mkdtempDisposableSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DrillError } from "../../core/index.ts";
 import { packBuildContext } from "./build-context.ts";
+import { trustedCertificates } from "./certificates.ts";
 import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
 import { findOnPath, IMAGES_DIR, localHost, type ObtainOptions, type ToolHost } from "./program.ts";
 import { proxySettingsOf } from "./proxy.ts";
@@ -150,14 +152,48 @@ export async function ensureImageBuilt(engine: DockerEngine, name: string, optio
   if ((await imageId(engine, reference, signal)) !== undefined) return reference;
 
   progress(`building ${reference}`);
-  const build = { tag: reference, context: folder, flags: [`--build-arg=BASE=${localBase}`] };
-  const { ok, stderr, stdout, error } = await buildOnlineImage(engine, build, { signal, timeoutMs: IMAGE_TIMEOUT_MS });
+  const build = { tag: reference, base: localBase, context: folder, flags: [] };
+  const { ok, stderr, stdout, error } = await buildOnBase(engine, build, { signal, timeoutMs: IMAGE_TIMEOUT_MS });
   if (ok && (await imageId(engine, reference, signal)) !== undefined) return reference;
 
   // Docker's classic builder writes errors to both stdout and stderr.
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
   const message = `docker build of ${folder} failed: ${lines.slice(-6).join("\n") || error}`;
   throw new DrillError("environment", "docker", message);
+}
+
+interface BuildOnBase {
+  readonly tag: string;
+  /** The value of the Dockerfile's `ARG BASE`. The engine must have this image. */
+  readonly base: string;
+  readonly context: string;
+  readonly flags: readonly string[];
+}
+
+/** Builds an image whose downloads trust the host's CAs. They come as a layer on the base, so no Dockerfile names them. */
+export async function buildOnBase(
+  engine: DockerEngine,
+  { base, flags, ...build }: BuildOnBase,
+  options: Pick<CommandOptions, "signal" | "timeoutMs">,
+): Promise<CommandResult> {
+  using context = mkdtempDisposableSync(join(tmpdir(), "drillbook-certificates-"));
+  cpSync(join(IMAGES_DIR, "certificates"), context.path, { recursive: true });
+
+  const file = join(context.path, "certificates.pem");
+  writeFileSync(file, trustedCertificates(engine.machine.environment));
+  // apt downloads as a user of its own, who must be able to read the file whatever the umask is.
+  chmodSync(file, 0o644);
+
+  const tag = `${OWN_IMAGE_PREFIX}certificates:${randomUUID()}`;
+  const layer = { tag, context: context.path, flags: [`--build-arg=BASE=${base}`] };
+  const layerResult = await buildOnlineImage(engine, layer, options);
+  if (!layerResult.ok) return layerResult;
+
+  try {
+    return await buildOnlineImage(engine, { ...build, flags: [...flags, `--build-arg=BASE=${tag}`] }, options);
+  } finally {
+    await dockerCommand(engine, ["image", "rm", tag], { timeoutMs: RESPONSE_TIMEOUT_MS });
+  }
 }
 
 /**

@@ -77,7 +77,7 @@ function redirectTarget(address: URL, response: HttpResponse): URL {
   return target;
 }
 
-/** The URL without its user and password, for a message. */
-export function withoutCredentials(url: string): string {
-  return url.replace(/\/\/[^/]*@/, "//");
+/** Removes the user and password from each URL in a message. */
+export function withoutCredentials(text: string): string {
+  return text.replaceAll(/:\/\/[^\s/]*@/g, "://");
 }

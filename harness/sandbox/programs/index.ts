@@ -1,4 +1,5 @@
 /** Finds or builds external programs. */
+export { certificateSettingsOf, trustedCertificates } from "./certificates.ts";
 export { outputOf, runCommand, runAndCaptureOutput, inspectK6Script } from "./command.ts";
 export {
   BASE_IMAGE,
@@ -11,6 +12,7 @@ export {
   findEngine,
   findImage,
   imageId,
+  buildOnBase,
   buildOnlineImage,
   isImitation,
   nameOnBase,
@@ -33,7 +35,8 @@ export {
   resolvePrograms,
   type ResolveOptions,
 } from "./resolve.ts";
-export { PROXY_VARIABLES } from "./proxy.ts";
+export { runPackageManager } from "./package-manager.ts";
+export { PROXY_VARIABLES, proxySettingsOf } from "./proxy.ts";
 export { ANSIBLE_PROGRAM, resolveProgramsWithPackages, type AnsibleRequirements } from "./ansible-packages.ts";
 export {
   ensurePackageLayer,

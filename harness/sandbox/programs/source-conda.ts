@@ -3,7 +3,8 @@ import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { matchesVersion } from "../../core/index.ts";
 import { lookupToObtain, readCachedPrograms, type CacheEntry } from "./cache.ts";
-import { outputOf, runCommand } from "./command.ts";
+import { outputOf } from "./command.ts";
+import { runPackageManager } from "./package-manager.ts";
 import { findOnPath, type Lookup, type ProgramGroup, type ToolHost } from "./program.ts";
 
 /** Skip the packages' dependencies, because the host already has the libraries that these programs need. */
@@ -31,7 +32,7 @@ export async function lookUpConda(group: ProgramGroup, host: ToolHost, wantedVer
     const rootPrefix = join(folder, "packages");
     const specs = Object.entries(sha256).map(([name, digest]) => `${name}[version=${version},sha256=${digest}]`);
     const flags = ["--yes", "--quiet", "--prefix", prefix, "--root-prefix", rootPrefix, ...CHANNEL_FLAGS];
-    const result = await runCommand(host, "micromamba", ["create", ...flags, ...specs], { signal });
+    const result = await runPackageManager(host, "micromamba", ["create", ...flags, ...specs], { signal });
     outputOf(`micromamba create ${label}`, result);
 
     for (const { name } of group.programs) {

@@ -16,6 +16,7 @@ import { DrillError, formatMs, matchesVersion, minorOf, tryOr } from "../../core
 import { cachedFolders, lookupToObtain, readCachedPrograms, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { unpackPackages, whyPackagesUnavailable } from "./debian-packages.ts";
+import { runPackageManager } from "./package-manager.ts";
 import { findOnPath, isAtLeast, type Lookup, type ObtainOptions, type ProgramGroup, type ToolHost } from "./program.ts";
 
 const LIST_VERSIONS_TIMEOUT_MS = 60_000;
@@ -49,7 +50,7 @@ async function assertBuildable({ group, go, machine, version }: BuildTarget, sig
     throw unavailableError(`the pinned versions are ${pinnedVersions(group, machine).join(", ")}`);
   }
 
-  const result = await runCommand(machine, go.path, ["list", "-m", "-versions", group.go.module], {
+  const result = await runPackageManager(machine, go.path, ["list", "-m", "-versions", group.go.module], {
     cwd: join(machine.pinsDir, group.name),
     environment: { ...GO_ENVIRONMENT, GOFLAGS: "-mod=mod" },
     timeoutMs: LIST_VERSIONS_TIMEOUT_MS,
@@ -204,7 +205,7 @@ async function build(target: BuildTarget, folder: string, options: ObtainOptions
 
   const cLibrariesDir = join(folder, "apt");
   const cgoVariables = await cgoEnvironment(target, cLibrariesDir, signal);
-  const result = await runCommand(machine, go.path, ["build", "-v", ...flags, "-o", folder, ...packages], {
+  const result = await runPackageManager(machine, go.path, ["build", "-v", ...flags, "-o", folder, ...packages], {
     cwd: pins?.folder ?? folder,
     environment: { ...GO_ENVIRONMENT, ...cgoVariables },
     signal,
@@ -244,7 +245,7 @@ async function copyAssets(target: BuildTarget, folder: string, signal?: AbortSig
   if (group.go?.assets === undefined) return;
 
   const options = { cwd: pins?.folder ?? folder, environment: GO_ENVIRONMENT, signal };
-  const result = await runCommand(machine, go.path, ["list", "-m", "-f={{.Dir}}", group.go.module], options);
+  const result = await runPackageManager(machine, go.path, ["list", "-m", "-f={{.Dir}}", group.go.module], options);
   const source = join(outputOf("go list", result), group.go.assets);
 
   // Copy file by file: folders in Go's module cache are read-only, and so a copied folder could not be removed.

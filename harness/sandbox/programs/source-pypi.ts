@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { lookupToObtain, readCachedPrograms, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { installCommand } from "./debian-packages.ts";
+import { runPackageManager } from "./package-manager.ts";
 import type { Lookup, ProgramGroup, ToolHost } from "./program.ts";
 
 /** The machines have this computer's /usr, and so this Python. */
@@ -31,7 +32,7 @@ export async function lookUpPypi(group: ProgramGroup, host: ToolHost, version?: 
   return lookupToObtain(entry, `download ${requirement} with pip`, async (folder, { progress, signal }) => {
     progress(`downloading ${requirement} from PyPI into Drillbook's cache`);
     const args = ["-m", "pip", "install", "--only-binary=:all:", `--target=${join(folder, "libraries")}`, requirement];
-    outputOf(`pip install ${requirement}`, await runCommand(host, PYTHON, args, { cwd: folder, signal }));
+    outputOf(`pip install ${requirement}`, await runPackageManager(host, PYTHON, args, { cwd: folder, signal }));
 
     const wrapper = readFileSync(WRAPPER_TEMPLATE, "utf8").replace("@PYTHON@", PYTHON).replace("@MODULE@", module);
     for (const program of group.programs) writeFileSync(join(folder, program.name), wrapper, { mode: 0o755 });

@@ -1,14 +1,14 @@
 # Where drills run if they cannot run directly (docs/reference/image.md). harness/runner/in-container/build-image.ts adds the
-# packages of npm-packages.json, and certificates.pem, to the context.
+# packages of npm-packages.json to the context.
 ARG BASE=debian:trixie-slim
 
 # Debian's own Go is too old for our programs, and backports are not kept. So it fetches an official toolchain, and
 # checks that against Go's checksum database (https://go.dev/doc/toolchain).
 FROM $BASE AS go
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates golang-go
-COPY certificates.pem /etc/ssl/certs/
-ARG GOPROXY
-RUN toolchain=$(GOTOOLCHAIN=go1.26.8 go env GOROOT) && mv "$toolchain" /go
+# build-image.ts passes GOPROXY as FTP_PROXY, which keeps its password out of the history.
+ARG HAS_HIDDEN_GOPROXY
+RUN toolchain=$(GOPROXY=${HAS_HIDDEN_GOPROXY:+$FTP_PROXY} GOTOOLCHAIN=go1.26.8 go env GOROOT) && mv "$toolchain" /go
 
 FROM $BASE AS system
 # A drill's machines use this /usr, so runbooks can call whatever is installed here.
