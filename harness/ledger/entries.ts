@@ -24,6 +24,7 @@ import {
 } from "./parts.ts";
 import { INTERVENTION_ENTRIES } from "./manual-intervention.ts";
 import { authored, identifier, marked, safe, setting } from "./privacy.ts";
+import { REFUSAL_ENTRIES } from "./refusal-entries.ts";
 import { WAIT_ENTRIES } from "./wait-entries.ts";
 
 /** The phases of a drill, in order. */
@@ -328,6 +329,7 @@ export const ENTRY_SCHEMAS = {
   ...INTERVENTION_ENTRIES,
   ...FILE_ENTRIES,
   ...MEMBER_ENTRIES,
+  ...REFUSAL_ENTRIES,
   ...WAIT_ENTRIES,
   ...taggedSchemas("kind", { atMs })({
     /** Marks the start of a drill phase, and thereby the end of the previous phase. */
@@ -591,13 +593,6 @@ export const ENTRY_SCHEMAS = {
       redactions: id,
       /** Path of the output file, relative to the run folder. The file is truncated at 10 MB, with a note. */
       outputFile: marked(text, "dispensable").nullable(),
-    },
-    /** A machine, node or pod tried to reach something outside the drill. */
-    "blocked-request": {
-      /** `ADDRESS:PORT`, the address of a ping, or the name that was looked up. */
-      destination: marked(text, "quoted"),
-      /** Equal for equal destinations. The judge compares this, because the text may be filtered. */
-      destinationId: id,
     },
     /** A stub of the site has run on some machine, at this time or earlier. Each is recorded once. */
     "stub-ran": { name: authored },

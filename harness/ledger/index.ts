@@ -15,6 +15,7 @@ export { LOG_LEVELS, type LogLevel } from "./log-entries.ts";
 export type { DataDirectory, KeyComparison, TlsFile } from "./member-entries.ts";
 export { areSettingsKnown, effectiveSettings, parseConfigFile } from "./settings.ts";
 export * from "./header.ts";
+export { HOST_RESOURCES } from "./refusal-entries.ts";
 export { entriesOf, readLedger, type Ledger } from "./reader.ts";
 export { LEDGER_SCHEMA_VERSION } from "./upgrades.ts";
 export { LEFT_OUT, redactVariable, RunFilter } from "./filter.ts";

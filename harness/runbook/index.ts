@@ -51,6 +51,7 @@ export { siteEntryFor, type Gap } from "./dependencies/site-entries.ts";
 export { listDependencies } from "./dependencies/list-dependencies.ts";
 export {
   hostOfUrl,
+  isDevice,
   isPath,
   unitFilesOf,
   type Dependency,

@@ -1,4 +1,5 @@
 /** What the test host can run by name. A job is a Bash script that root runs in a copy of the clone. */
+import { readFileSync } from "node:fs";
 import { commandToFillInPlan, examplesOf } from "../../fixtures/live/user-project.ts";
 import { shellQuote } from "../../harness/core/index.ts";
 
@@ -13,6 +14,8 @@ export const JOBS: Readonly<Record<string, Job>> = {
   "etcd-tutorial": () => asOrdinaryUser(etcdTutorial()),
   "kubeadm-tutorial": (kubernetes) => asOrdinaryUser(kubeadmTutorial(kubernetes)),
   "kubeadm-rebuild": (kubernetes) => asOrdinaryUser([`${RUN_REBUILD} ${flagsFor(kubernetes)}`]),
+  "host-protection": (kubernetes) =>
+    `set -- ${flagsFor(kubernetes)}\n${readFileSync(new URL("host-protection.sh", import.meta.url), "utf8")}`,
   "network-isolation": (kubernetes) =>
     `DRILLBOOK_TEST_KUBERNETES=${kubernetes} node node_modules/vitest/vitest.mjs run external-network`,
 };

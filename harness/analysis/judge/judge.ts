@@ -12,7 +12,7 @@ import {
 import { backupStartOf, loadStatsPerPhase, loopLag, measureDowntime, timeSpent } from "../measure/index.ts";
 import { applicationFiguresOf } from "./writes/application-audit.ts";
 import { asExpected } from "./failure/as-expected.ts";
-import { blockedDestinationsOf } from "./excuses/blocked-requests.ts";
+import { blockedDestinationsOf, refusedCommandsOf } from "./excuses/refused-attempts.ts";
 import { explainFailure } from "./failure/causes.ts";
 import { changeLogResult, changesByStep } from "./change-log/index.ts";
 import { applyCheck } from "./checks/index.ts";
@@ -61,6 +61,7 @@ export function judge(recorded: Ledger, ledgerSha256: string | null = null): Dri
   const gapsOf = ({ checkId }: Finding): readonly EvidenceGap[] => gapsByCheck.get(checkId) ?? [];
   const stop = findStoppingStep(evidence);
   const blockedDestinations = blockedDestinationsOf(evidence);
+  const refusedCommands = refusedCommandsOf(evidence);
 
   const load = loadStatsPerPhase(ledger.entries, timeline);
   const downtime = measureDowntime(ledger);
@@ -87,6 +88,7 @@ export function judge(recorded: Ledger, ledgerSha256: string | null = null): Dri
     ...(header.spec.allowOutside && { allowOutside: true }),
     outcome: decision.outcome,
     ...(blockedDestinations.length > 0 && { blockedDestinations }),
+    ...(refusedCommands.length > 0 && { refusedCommands }),
     ...explanation,
     ...manualInterventionOf(outcomes, reasons),
     ...stopResultOf(evidence, explanation),

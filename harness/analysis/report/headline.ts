@@ -22,8 +22,9 @@ export interface Opening {
 export function openingOf(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Opening {
   const { notes, sources = [], texts } = explainOutcome(ledger, result, failedStep);
 
-  // The excuse for a stop may already describe the blocked request.
-  const [first = "", ...others] = unique([...texts, describeExternalNetwork(result)]).map(plainText);
+  // The excuse for a stop may already describe the blocked request or the refused command.
+  const refusals = [describeExternalNetwork(result), ...(result.refusedCommands ?? [])];
+  const [first = "", ...others] = unique([...texts, ...refusals]).map(plainText);
   const [headline = OUTCOME_MEANING[result.outcome], ...following] = sentencesOf(first);
   const rest = [following.join(" "), ...others].filter((text) => text !== "");
   return { headline, rest, sources, notes };

@@ -34,3 +34,20 @@ steps: [{ block: etcdutl, on: n1 }]`,
 
   expect(verdict).toMatch(/^FAILED [^]*Your site marks etcdutl as absent on n1/m);
 });
+
+test("ends as broken if a step stops on a disk, which no machine has", async (context) => {
+  const runbook = "async ({ workstation }) => { await workstation.$`ssh n1 dd if=/dev/data-disk of=/srv/copy`; }";
+
+  const verdict = await verdictOf(context, `${DRILL}, runbook: ${runbook}`, siteFiles({ members: 1 }));
+
+  expect(verdict).toMatch(/^BROKEN [^]*have no disks or other devices/m);
+});
+
+test("ends as broken if a step stops on a system call that would change the host", async (context) => {
+  // No driver has the major number 0, so this device would be harmless.
+  const runbook = "async ({ workstation }) => { await workstation.$`ssh n1 mknod /srv/disk b 0 1`; }";
+
+  const verdict = await verdictOf(context, `${DRILL}, runbook: ${runbook}`, siteFiles({ members: 1 }));
+
+  expect(verdict).toMatch(/^BROKEN [^]*refused .?mknod \/srv\/disk b 0 1.?, because it would reach the disks/m);
+});

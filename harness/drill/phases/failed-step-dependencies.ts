@@ -10,6 +10,7 @@ import {
   describeMissingDependency,
   failureOf,
   folderOf,
+  isDevice,
   isNegated,
   isPassive,
   isShellScript,
@@ -147,6 +148,9 @@ export class FailedStepDependencies {
   /** Whether it is missing only because the test machines differ from the user's. */
   #isGapOfMachines(dependency: Dependency): boolean {
     const { contents, runbook } = this.#options;
+    // No step can have been meant to create a device.
+    if (isDevice(dependency)) return true;
+
     const neverHad = isOnNetwork(dependency) || contents.neverHad(dependency);
     if (!neverHad || this.#hostsWithout(dependency).length > 0) return false;
 

@@ -42,6 +42,11 @@ export function isPath({ kind, name }: Dependency): boolean {
   return kind === "file" || (kind === "program" && name.includes("/"));
 }
 
+/** Whether it is a disk or another device. The entries of /dev that belong to a process or its shell are not. */
+export function isDevice({ kind, name }: Dependency): boolean {
+  return kind === "file" && /^\/dev\/(?!(?:fd|shm|pts|mqueue|tcp|udp)\b|std|tty$)[\w./:-]+$/.test(name);
+}
+
 /** Completes a unit's name as systemctl does. */
 export function unitDependency(name: string): Dependency {
   return { kind: "unit", name: UNIT_SUFFIX.test(name) ? name : `${name}.service` };

@@ -4,7 +4,7 @@ import { posix } from "node:path";
 import type { Inventory } from "../../sandbox/cluster/index.ts";
 import type { DependencyKind } from "../../ledger/index.ts";
 import { STATED_PROGRAMS } from "../../sandbox/site/index.ts";
-import { isPath, type Dependency, type LocatedDependency } from "./dependency.ts";
+import { isDevice, isPath, type Dependency, type LocatedDependency } from "./dependency.ts";
 import { adviceToListPackage, canBePackaged, fixForPackages } from "./packages.ts";
 
 type Answers = Readonly<Record<Exclude<DependencyKind, "repository">, string>>;
@@ -69,6 +69,11 @@ export function describeMissingDependency(
   if (isIPv6(dependency.name)) {
     const message = `The drill's machines have no IPv6, so they cannot reach ${dependency.name}.`;
     return { message, fix: "Use a name or an IPv4 address in the drill, or skip the command." };
+  }
+
+  if (isDevice(dependency)) {
+    const message = `The drill's machines have no disks or other devices of their own, so they lack ${dependency.name}.`;
+    return { message, fix: "Skip the command in the drill." };
   }
 
   const fix = `If it exists in production, ${describeHowToAdd(dependency, inventory)}. Otherwise, ${staleReading(kind, form)}.`;

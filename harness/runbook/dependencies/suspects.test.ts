@@ -32,6 +32,9 @@ test.for<readonly [string, number, readonly string[]]>([
   ["curl http://192.0.2.9:9094/a", 7, ["http://192.0.2.9:9094"]],
   ["curl https://hooks.example.test:$PORT/a", 7, ["https://hooks.example.test:PORT"]],
   ["curl https://hooks.example.test/a", 23, []],
+  ["mkfs.ext4 -F /dev/sdb", 1, ["/dev/sdb"]],
+  ["dd if=/dev/disk/by-id/data of=/dev/shm/copy", 1, ["/dev/disk/by-id/data"]],
+  ["kubectl apply -f /dev/stdin", 1, []],
 ])("suspects after %j has exited with %i: %j", ([text, exitCode, expected]) => {
   const suspects = suspectsOf(failureOf({ text, exitCode }, CONTEXT));
 

@@ -50,13 +50,6 @@ const CONFIG = `<busconfig>
 </busconfig>
 `;
 
-/** The clock is the host's. A machine that runs containers is privileged, and could otherwise set it. */
-const WITHOUT_CLOCK = `[Service]
-CapabilityBoundingSet=
-DeviceAllow=
-DevicePolicy=closed
-`;
-
 /** Writes the files of the bus. It runs from the next boot on, or once `dbus.socket` is started. */
 export async function installSystemBus(disk: Disk): Promise<void> {
   await disk.write(CONFIG_FILE, CONFIG);
@@ -66,8 +59,7 @@ export async function installSystemBus(disk: Disk): Promise<void> {
 
   await disk.write("/etc/systemd/system/dbus.socket", SOCKET_UNIT);
   await disk.write("/etc/systemd/system/dbus.service", SERVICE_UNIT);
-  await disk.write("/etc/systemd/system/systemd-timedated.service.d/without-clock.conf", WITHOUT_CLOCK);
-  // logind would load this module into the host's kernel.
+  // logind would try to load this module.
   await disk.symlink("/dev/null", "/etc/systemd/system/modprobe@drm.service");
   await disk.symlink("/etc/systemd/system/dbus.socket", "/etc/systemd/system/sockets.target.wants/dbus.socket");
 }

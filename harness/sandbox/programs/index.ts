@@ -13,7 +13,6 @@ export {
   findImage,
   imageId,
   buildOnBase,
-  buildOnlineImage,
   isImitation,
   nameOnBase,
   officialImageOf,

@@ -3,10 +3,10 @@ import { peerUrlsOnSite, wasAlwaysAlone } from "../../changes/index.ts";
 import { memoize } from "../../../core/index.ts";
 import type { CheckId, EntryOf, StepEntry, WaitingPod } from "../../../ledger/index.ts";
 import { backupsOf, backupStartOf, replayPreFaultProbes, type Span } from "../../measure/index.ts";
-import { findRequestBlockedAt } from "./blocked-requests.ts";
 import { stopOf, type Evidence } from "../evidence.ts";
 import { faultProof } from "../fault-proof.ts";
 import { cpuWaitLimitMs, findOverload, findPoorWarmUp, type Noise } from "./noise.ts";
+import { describeRefusedCall, findCallRefusedAt, findRequestBlockedAt } from "./refused-attempts.ts";
 import { findPodAwaitedByCheck, findPodAwaitedByStep, WAITING_FOR_MEMBER } from "./waiting-pods.ts";
 
 export interface Interference {
@@ -84,7 +84,7 @@ function earliestTimeOf(error: EntryOf<"run-error">, { all }: Evidence): number 
   return ownPhase?.atMs ?? 0;
 }
 
-/** Finds what the sandbox refused the step at which the runbook stopped: a request, a machine or a dependency. */
+/** Finds what the sandbox refused the step at which the runbook stopped: a request, a system call, a machine or a dependency. */
 export function findRefusalAtStop(evidence: Evidence, stop: StepEntry): Interference | undefined {
   if (stop.neverHad !== undefined) return refusal(describeGap(stop.neverHad));
 
@@ -96,6 +96,9 @@ export function findRefusalAtStop(evidence: Evidence, stop: StepEntry): Interfer
       "If that is one of your cluster's servers, map it to one of the drill's machines. Otherwise, add a stub for its URL to your site, or skip the command.",
     );
   }
+
+  const call = findCallRefusedAt(evidence, stop);
+  if (call !== undefined) return refusal(describeRefusedCall(call));
 
   const unbound = findUnboundRole(evidence, stop);
   if (unbound === undefined) return undefined;

@@ -361,6 +361,8 @@ const DRILL_RESULT_SCHEMA = z.strictObject({
   allowOutside: z.literal(true).exactOptional(),
   /** What steps tried to reach outside the drill. Omitted if nothing. */
   blockedDestinations: z.array(text).exactOptional(),
+  /** Describes each command of a step that was refused, because it would have changed the host. Omitted if none. */
+  refusedCommands: z.array(text).exactOptional(),
   /** The actual outcome, which is `failed` even if the failure was expected. */
   outcome,
   /** The step at which the runbook stopped, even if that is excused. Omitted if none failed. */

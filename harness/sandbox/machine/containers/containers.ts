@@ -1,6 +1,7 @@
 /** Runs a drill's machines with Docker: each machine gets /usr from an image and its IP address from a container. */
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { capabilitiesNotInDocker } from "../capabilities.ts";
+import { installModprobe } from "../confinement/confinement.ts";
 import { folderDisk } from "../disk/open-disk.ts";
 import { bootMachine } from "../namespaces/boot.ts";
 import type { Slot } from "../namespaces/managed-machine.ts";
@@ -65,7 +66,10 @@ function containerSlot(
     }
 
     const disk = folderDisk(options.diskFolder);
-    if (hasDocker) await installDockerUnit(disk);
+    if (hasDocker) {
+      await installDockerUnit(disk);
+      await installModprobe(join(options.programs, "sbin/modprobe"));
+    }
     if (allowOutside) await disk.write("/etc/resolv.conf", hostResolvConf());
 
     const machine = await bootMachine({

@@ -1,5 +1,6 @@
 /** Machines with a Docker engine of their own. */
 import { describe, expect, it } from "vitest";
+import { expectConfined } from "../../../../fixtures/machine/confinement.ts";
 import {
   PROGRAMS,
   runBlock,
@@ -46,6 +47,21 @@ describe.skipIf(typeof hostSupport === "string")(
         await node.disk.symlink("/run/moved.sock", "/run/docker.sock");
 
         expect(await runDocker(ownEngine, ["info", "--format", "{{.Name}}"])).toBe("vm1");
+      }));
+
+    it("keeps a privileged machine from the host's clock, modules, devices and settings", () =>
+      withNode(backend, async (_plainNode, scratch, substrate) => {
+        const node = await substrate.createNode({ name: "vm1", programs: PROGRAMS, hasDocker: true });
+        await using shell = await node.openSession({});
+        const run = async (command: string): Promise<string> => (await runBlock(shell, command)).output;
+
+        await expectConfined(run);
+        expect(await run("stat --file-system --format=%T /proc/sys/vm")).toBe("tmpfs\n");
+
+        // Drillbook's modprobe can load nothing.
+        expect(await run("/usr/local/sbin/modprobe overlay && echo present")).toBe("present\n");
+        expect(await run("/usr/local/sbin/modprobe no-such-module")).toContain("could not insert 'no_such_module'");
+        expect(scratch.entries.at(-1)).toMatchObject({ resource: "modules", command: "modprobe no-such-module" });
       }));
 
     it("runs a container with the machine's folders and address until the machine is deleted", () =>

@@ -2,16 +2,12 @@
  * Records requests to the external network, and rejects them so that their senders need not time out. The blocking
  * itself is done in firewall.ts.
  */
-import { execa } from "execa";
-import { once } from "node:events";
-import { createInterface } from "node:readline";
-import { fileURLToPath } from "node:url";
-import { DrillError, type RunContext } from "../../../core/index.ts";
+import type { RunContext } from "../../../core/index.ts";
 import type { Recorder } from "../../../ledger/index.ts";
-import { SYSTEM_PATH } from "../process/paths.ts";
+import { startRefuser } from "../refuser.ts";
 import { parseRequest, type Request } from "./request.ts";
 
-const PROGRAM = fileURLToPath(new URL("refuse-requests.pl", import.meta.url));
+const PROGRAM = new URL("refuse-requests.pl", import.meta.url);
 
 interface RefuseOptions {
   readonly run: RunContext;
@@ -23,24 +19,6 @@ interface RefuseOptions {
 
 /** Watches the bridge until the result is disposed. @throws DrillError `environment` if the watch fails. */
 export async function refuseRequests({ device, isAllowed, recorder, run }: RefuseOptions): Promise<AsyncDisposable> {
-  const watcher = execa("perl", [PROGRAM, device], {
-    env: { PATH: SYSTEM_PATH },
-    extendEnv: false,
-    buffer: { stdout: false },
-    reject: false,
-    // It ends with its input. A signal for the run must not end it before the teardown.
-    detached: true,
-  });
-  const awaitExit = async (): Promise<void> => {
-    const { failed, message } = await watcher;
-    if (failed) {
-      throw new DrillError("environment", "network", `cannot watch the drill's network: ${message}`);
-    }
-  };
-
-  const lines = createInterface({ input: watcher.stdout });
-  await Promise.race([once(lines, "line"), awaitExit()]);
-
   const numberByDestination = new Map<string, number>();
   const record = (destination: string): void => {
     const destinationId = numberByDestination.get(destination) ?? numberByDestination.size;
@@ -48,26 +26,13 @@ export async function refuseRequests({ device, isAllowed, recorder, run }: Refus
     recorder.record({ kind: "blocked-request", atMs: run.clock.nowMs(), destination, destinationId });
   };
 
-  const answer = (line: string): void => {
+  const answer = (line: string): "refuse" | "ignore" => {
     const request = parseRequest(Buffer.from(line, "hex"));
-    if (request === undefined || isAllowed(request)) {
-      watcher.stdin.write("ignore\n");
-      return;
-    }
+    if (request === undefined || isAllowed(request)) return "ignore";
 
-    // Record first, so that the entry lies within the step that waits for the answer.
-    if (request.destination !== undefined) {
-      record(request.destination);
-    }
-    watcher.stdin.write("refuse\n");
+    if (request.destination !== undefined) record(request.destination);
+    return "refuse";
   };
-  lines.on("line", answer);
 
-  return {
-    [Symbol.asyncDispose]: async () => {
-      lines.off("line", answer);
-      watcher.stdin.end();
-      await awaitExit();
-    },
-  };
+  return startRefuser({ program: PROGRAM, argument: device, subject: "the drill's network", answer });
 }

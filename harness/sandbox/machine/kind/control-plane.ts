@@ -6,7 +6,7 @@ import { BootError } from "../reboot-errors.ts";
 import { runDocker, type EngineAddress } from "../containers/engine.ts";
 import { openDisk } from "../disk/open-disk.ts";
 import { processRoot } from "../disk/resolve.ts";
-import { sessionPrefix, startRootShell } from "../namespaces/enter.ts";
+import { sessionPrefix, startRootShell, type ShellTarget } from "../namespaces/enter.ts";
 import { createSwitchPort } from "../namespaces/network.ts";
 import { processIds, readProc, readProcList } from "../process/labelled-processes.ts";
 import type { StartListener } from "../process/process-start.ts";
@@ -57,27 +57,26 @@ const SHELL_ENVIRONMENT = {
 /** Gives access to the shell and the files of a kind node. `getNode` is asked anew each time, since the node may restart. */
 export function kindMachine(getNode: () => KindNode): MachineDriver {
   const environment: Record<string, string> = { ...SHELL_ENVIRONMENT };
-  const { address, name } = getNode();
+  const { address, confinementFolder, name } = getNode();
   const disk = openDisk(processRoot(() => getNode().pid));
+  const target = (): ShellTarget => ({ initPid: getNode().pid, confinementFolder });
 
   return {
     name,
     address,
     environment,
     disk,
-    commandPrefix: (variables) => sessionPrefix({ initPid: getNode().pid }, { ...environment, ...variables }),
+    commandPrefix: (variables) => sessionPrefix(target(), { ...environment, ...variables }),
     export: async (variables) => {
       Object.assign(environment, variables);
       await writeVariables(disk, environment);
     },
-    openSession: async (variables, options) => {
-      const target = { initPid: getNode().pid };
-      return shellSession(await startRootShell(target, { ...environment, ...variables }, options));
-    },
+    openSession: async (variables, options) =>
+      shellSession(await startRootShell(target(), { ...environment, ...variables }, options)),
   };
 }
 
-/** Wraps a kind node as a drill machine and records its etcd's starts and exits. Root there is root on the host. */
+/** Wraps a kind node as a drill machine and records its etcd's starts and exits. */
 export function controlPlane(
   node: KindNode,
   { engine, harnessAddress, install, onStart, recorder, run }: ControlPlaneDriverOptions,

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { exec, DrillError, RUN_LABEL_VARIABLE, waitUntil, type RunContext } from "../../../core/index.ts";
+import { prepareFolderForKind } from "../confinement/confinement.ts";
 import {
   engineEnvironment,
   RUN_LABEL,
@@ -61,6 +62,7 @@ export interface KindNode {
   readonly address: string;
   /** A further name in Docker's DNS. */
   readonly alias?: string | undefined;
+  readonly confinementFolder: string;
   /** The id of the node's Docker container. It appears in the cgroup path of every process on the node. */
   containerId: string;
   /** The host PID of the node's systemd. It must be updated whenever the container restarts. */
@@ -95,12 +97,16 @@ interface Setup extends KindClusterOptions {
   readonly clusterName: string;
   /** Holds the wrapper of `docker`. */
   readonly folder: string;
+  readonly confinementFolder: string;
   readonly kubeconfig: string;
 }
 
 const FIRST_ADDRESS_BY_ROLE = { "control-plane": 11, worker: 21 };
 const LOAD_BALANCER_ADDRESS = 100;
 const API_PORT = 6443;
+
+/** The boot.sh of the node's image runs the programs in this folder, and fails without them. */
+const CONFINEMENT_MOUNT = "/kind/drillbook/confinement";
 
 /** The name of the load balancer or the only control plane in Docker's DNS. kubeadm puts it into every certificate of an API server. */
 const API_ALIAS = "kubernetes";
@@ -122,9 +128,10 @@ export async function createKindCluster(options: KindClusterOptions): Promise<Ki
     address: network.address(LOAD_BALANCER_ADDRESS),
     alias: API_ALIAS,
   };
+  const confinementVolume = `--volume=${setup.confinementFolder}:${CONFINEMENT_MOUNT}:ro`;
   await installDockerWrapper(folder, {
     client: engine.client,
-    flags: ["--label", `${RUN_LABEL}=${run.runId}`, ...network.containerFlags],
+    flags: ["--label", `${RUN_LABEL}=${run.runId}`, confinementVolume, ...network.containerFlags],
     containers: [...plannedNodes, loadBalancer],
     hosts: [...plannedNodes, ...hosts],
     files,
@@ -173,7 +180,16 @@ async function prepareSetup(options: KindClusterOptions): Promise<Setup> {
   const clusterName = `drill-${createHash("sha256").update(run.runId).digest("hex").slice(0, 8)}`;
   const openNetwork = { name: `drillbook-${run.runId}`, allowOutside: true };
   const network = options.network ?? (await makeRunNetwork(engine, run.runId, openNetwork));
-  return { ...options, engine, network, clusterName, folder, kubeconfig: join(folder, "kubeconfig") };
+  const confinementFolder = await prepareFolderForKind(run);
+  return {
+    ...options,
+    engine,
+    network,
+    clusterName,
+    folder,
+    confinementFolder,
+    kubeconfig: join(folder, "kubeconfig"),
+  };
 }
 
 function hasLoadBalancer({ controlPlanes = [] }: Setup): boolean {
@@ -310,7 +326,7 @@ async function runTool(
 
 async function openNode(setup: Setup, planned: KindContainer): Promise<KindNode & KindContainer> {
   const { container } = planned;
-  const { engine, folder, podImages = [], run } = setup;
+  const { confinementFolder, engine, folder, podImages = [], run } = setup;
 
   const recreate = async (): Promise<void> => {
     await runDocker(engine, await recordedArguments(folder, container));
@@ -320,7 +336,7 @@ async function openNode(setup: Setup, planned: KindContainer): Promise<KindNode 
     await loadImages(engine, container, podImages, run.signal);
   };
 
-  const node = { ...planned, recreate, ...(await inspectContainer(engine, container)) };
+  const node = { ...planned, confinementFolder, recreate, ...(await inspectContainer(engine, container)) };
   return node;
 }
 

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { startKindOrSkip } from "../../../../fixtures/live/kind-cluster.ts";
+import { expectConfined } from "../../../../fixtures/machine/confinement.ts";
 import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
 import { kind } from "../../../index.ts";
 import { runDocker, RUN_LABEL } from "../index.ts";
@@ -38,6 +39,25 @@ test("boots and replaces a node that passes kubeadm's preflight in the closed ne
   expect.soft(output).toMatch(/falling back to the local client version[^]*Pulling images/);
   expect.soft(blockedRequests(), "kubeadm's lookup of the newest version counts as one").toEqual([]);
   expect.soft(await node.read("/etc/hosts")).not.toContain("dl.k8s.io");
+});
+
+test("confines a node's steps, units and ssh sessions, and starts a pod that asks for more", async (context) => {
+  await using scratch = scratchRun();
+  await using started = await startKindOrSkip(context, kind({ workers: 0 }), { ...scratch, allowOutside: false });
+  const node = started.cluster.nodes[0] ?? expect.unreachable();
+
+  await expectConfined(async (command) => node.run(command));
+  expect(scratch.entries.filter((entry) => entry.kind === "refused-call")).toEqual([]);
+
+  const image = await node.run("kubectl get daemonset kindnet -n kube-system -o jsonpath={..image}");
+  const securityContext = { capabilities: { add: ["SYS_MODULE", "SYS_TIME"] } };
+  const container = { name: "agent", image: image.trim(), command: ["sleep", "infinity"], securityContext };
+  const spec = { nodeName: node.name, hostNetwork: true, automountServiceAccountToken: false, containers: [container] };
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "agent", namespace: "kube-system" }, spec };
+
+  await node.run(`kubectl create --filename - <<<'${JSON.stringify(pod)}'`);
+  await node.run("kubectl wait pod/agent -n kube-system --for=condition=Ready --timeout=50s");
+  expect(await node.run("kubectl exec agent -n kube-system -- echo started")).toContain("started");
 });
 
 test("keeps a node's kernel settings from the host, and turns off the load balancer's panic mode", async (context) => {

@@ -141,6 +141,16 @@ mount_boot_id() {
   mount -o remount,bind,ro proc/sys/kernel/random/boot_id
 }
 
+# The host's swap is not the machine's, so `swapoff -a` finds none.
+hide_swap() {
+  local header
+  [[ -e proc/swaps ]] || return 0
+
+  read -r header <proc/swaps
+  echo "$header" >"$local_folder/swaps"
+  mount --bind "$local_folder/swaps" proc/swaps
+}
+
 # Here, a link on the disk would lead to the host. So copy only before the machine has ever run.
 is_first_boot=false
 if mkdir "$local_folder/empty" 2>/dev/null; then
@@ -172,8 +182,14 @@ mount_dev
 mount -t tmpfs -o mode=755 run run
 mkdir run/lock
 mount -t proc -o nosuid,nodev,noexec proc proc
-[[ $is_privileged == true ]] || protect_kernel_settings
-mount_boot_id
+
+# For a privileged machine, ../confinement/hide-host.sh follows.
+if [[ $is_privileged == false ]]; then
+  protect_kernel_settings
+  mount_boot_id
+  hide_swap
+fi
+
 mount -t sysfs -o ro,nosuid,nodev,noexec sysfs sys
 mount -t cgroup2 -o nosuid,nodev,noexec cgroup2 sys/fs/cgroup
 

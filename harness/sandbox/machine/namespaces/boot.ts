@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { DrillError, RUN_LABEL_VARIABLE, spawnProgram, tryOr } from "../../../core/index.ts";
+import { confinePrefix, hideHostPrefix } from "../confinement/confinement.ts";
 import type { EngineAddress } from "../containers/engine.ts";
 import { folderDisk, openDisk } from "../disk/open-disk.ts";
 import { processRoot } from "../disk/resolve.ts";
@@ -14,6 +15,7 @@ import { joinCgroupArguments } from "./group.ts";
 export interface BootOptions {
   readonly name: string;
   readonly runId: string;
+  readonly confinementFolder: string;
   /** Absolute path of the machine's root folder on the host (disk.ts). */
   readonly diskFolder: string;
   /** The host folder to mount at /usr/local. The machine's changes to it go to an overlay in the folder `local`. */
@@ -72,17 +74,19 @@ async function prepareMountPoints({
 
 /** The command that runs boot.sh and then start-systemd.pl, as PID 1 of a new namespace. */
 function bootCommand(options: BootOptions, mounts: readonly string[]): readonly string[] {
-  const { diskFolder, isPrivileged = false, local, name, prefix = [], programs, runId } = options;
+  const { confinementFolder, diskFolder, isPrivileged = false, local, name, prefix = [], programs, runId } = options;
   const unshare = ["unshare", "--cgroup", "--mount-proc", "--pid", "--propagation=private", "--fork", "--kill-child"];
 
   // Pass --norc, because with a socket as stdin bash assumes an ssh session and reads ~/.bashrc.
   const mount = ["bash", "--norc", "-c", programText(new URL("boot.sh", import.meta.url)), "boot"];
   const mountArgs = [diskFolder, programs, local, String(isPrivileged), ...mounts];
 
+  const hideHost = isPrivileged ? hideHostPrefix() : [];
   const start = ["perl", "-e", programText(new URL("start-systemd.pl", import.meta.url))];
   const startArgs = [process.arch, name, `${RUN_LABEL_VARIABLE}=${runId}`, String(isPrivileged)];
 
-  return [...prefix, ...unshare, ...mount, ...mountArgs, "--", ...start, ...startArgs];
+  const enter = [...confinePrefix(confinementFolder), ...prefix, ...unshare];
+  return [...enter, ...mount, ...mountArgs, "--", ...hideHost, ...start, ...startArgs];
 }
 
 /** Boots a machine. @throws DrillError `environment` if a mount or namespace cannot be created. */

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { DrillError, type RunContext } from "../../../core/index.ts";
 import type { Recorder } from "../../../ledger/index.ts";
 import { capabilitiesNotInNamespaces } from "../capabilities.ts";
+import { refuseCalls } from "../confinement/confinement.ts";
 import { removeTree } from "../process/paths.ts";
 import type { MachineOptions, Substrate } from "../substrate.ts";
 import { bootMachine } from "./boot.ts";
@@ -29,6 +30,7 @@ export async function createSubstrate(
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(await claimWorkFolder(run));
   const runCgroup = await openRunCgroup(run.runId, run.workDir, cleanup);
+  cleanup.use(await refuseCalls(run, recorder));
   const host = cleanup.use(await createHost());
   const machines = cleanup.use(await openMachines({ run, recorder, host, group: runCgroup }));
 

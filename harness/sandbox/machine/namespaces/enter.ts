@@ -1,6 +1,7 @@
 /** Runs commands and shells in a machine's namespaces. */
 import { readlinkSync } from "node:fs";
 import { RUN_LABEL_VARIABLE, spawnProgram } from "../../../core/index.ts";
+import { confinePrefix } from "../confinement/confinement.ts";
 import { sendSignal } from "../process/labelled-processes.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
 import { shellDriver } from "../shell-driver.ts";
@@ -27,19 +28,20 @@ function nsenterPrefix(initPid: number): readonly [string, ...string[]] {
 
 export interface ShellTarget {
   readonly initPid: number;
+  readonly confinementFolder: string;
   /** The cgroup for shell sessions. Default: the harness's own. */
   readonly group?: string;
 }
 
-/** The arguments with which bash runs a program among the machine's sessions. */
-function sessionArguments({ group, initPid }: ShellTarget): readonly string[] {
-  return [...joinCgroupArguments(group), ...enterMachinePrefix(initPid)];
+/** The prefix that runs a program among the machine's sessions. */
+function enterSessionsPrefix({ confinementFolder, group, initPid }: ShellTarget): readonly [string, ...string[]] {
+  return ["bash", ...joinCgroupArguments(group), ...confinePrefix(confinementFolder), ...enterMachinePrefix(initPid)];
 }
 
 /** The prefix that runs a program as a shell of the machine would, with only the given environment. */
 export function sessionPrefix(target: ShellTarget, environment: Readonly<Record<string, string>>): readonly string[] {
   const assignments = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
-  return ["bash", ...sessionArguments(target), "env", "-i", ...assignments];
+  return [...enterSessionsPrefix(target), "env", "-i", ...assignments];
 }
 
 /**
@@ -84,7 +86,7 @@ export async function startRootShell(
     shellDriver(),
     "bash",
   ];
-  const shell = await spawnProgram(["bash", ...sessionArguments(target), ...bashCommand], {
+  const shell = await spawnProgram([...enterSessionsPrefix(target), ...bashCommand], {
     env: hostEnvironment,
     mergesStderr: onStderr === undefined,
     hasOwnSession: true,

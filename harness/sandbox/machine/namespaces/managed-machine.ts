@@ -12,6 +12,7 @@ import {
   type RunContext,
 } from "../../../core/index.ts";
 import type { Actor, Recorder } from "../../../ledger/index.ts";
+import { confinementFolderOf } from "../confinement/confinement.ts";
 import type { Disk } from "../disk/disk.ts";
 import { moveBetween, moveContentsBetween, openDisk } from "../disk/open-disk.ts";
 import { folderRoot, processRoot, type Root } from "../disk/resolve.ts";
@@ -267,6 +268,7 @@ export class ManagedMachine implements AsyncDisposable {
     const bootOptions = {
       name,
       runId: run.runId,
+      confinementFolder: confinementFolderOf(run),
       diskFolder,
       group,
       readOnlyFolders: { ...libraryFolders, ...this.#options.readOnlyFolders },
@@ -379,7 +381,8 @@ export class ManagedMachine implements AsyncDisposable {
 
   #shellTarget(): ShellTarget {
     const { initPid } = this.#requireRunning();
-    return { initPid, group: join(this.#cgroup, SESSIONS_CGROUP) };
+    const confinementFolder = confinementFolderOf(this.#shared.run);
+    return { initPid, confinementFolder, group: join(this.#cgroup, SESSIONS_CGROUP) };
   }
 
   #shellEnvironment(variables: Variables): Variables {

@@ -9,6 +9,12 @@ for name in halt poweroff reboot shutdown; do
   ln -sf /usr/bin/systemctl "/usr/sbin/$name"
 done
 
+ln -sf /kind/drillbook/confinement/modprobe /usr/sbin/modprobe
+
+runc=$(command -v runc)
+mv "$runc" /kind/drillbook/runc
+ln -s /kind/drillbook/runc.sh "$runc"
+
 # From 1.35 on, the kubelet refuses a host with cgroup v1. Unlike a setting in its file, a flag outlasts `kubeadm init`.
 sed -i 's/^KUBELET_EXTRA_ARGS=/&--fail-cgroupv1=false /' /etc/default/kubelet
 

@@ -55,3 +55,24 @@ test("fails a step if the request was a node's attempt to pull an image for anot
 
   expect(judge(withEntries(withRequest(stopped, startMs), [pull])).outcome).toBe("failed");
 });
+
+function withRefusedCall(ledger: Ledger, atMs: number): Ledger {
+  return withEntries(ledger, [
+    { kind: "refused-call", atMs, resource: "clock", command: "date -s 12:00", commandId: 0 },
+  ]);
+}
+
+test("does not blame a step that fails after a refused system call", () => {
+  expect(judge(withRefusedCall(stopped, startMs)).outcome).toBe("broken");
+});
+
+test("fails a step if a service makes the same refused call while no step runs", () => {
+  expect(judge(withRefusedCall(withRefusedCall(stopped, 0), startMs)).outcome).toBe("failed");
+});
+
+test("passes a runbook that continues after a refused system call, and names its command", () => {
+  expect(judge(withRefusedCall(healthy, startMs))).toMatchObject({
+    outcome: "passed",
+    refusedCommands: [expect.stringContaining("`date -s 12:00`, because it would set the clock")],
+  });
+});
