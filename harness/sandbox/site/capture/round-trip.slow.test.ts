@@ -92,8 +92,10 @@ test("withholds a command's arguments, drills with the answer, and keeps it in t
   const site = readFiles(join(FIXTURES, "flags"));
   const unit = "hosts/db1/etc/systemd/system/etcd.service";
   const siteYaml = `${site["site.yaml"]}stubs: [/usr/local/bin/redis-cli]\n`;
-  const commands = "ExecStartPost=redis-cli -a zqSecret1 ping\nExecStart=/usr/bin/nice -n 1 ";
-  const production = { ...site, "site.yaml": siteYaml, [unit]: site[unit]?.replace("ExecStart=", commands) ?? "" };
+  const wrapped = "ExecStart=/bin/sh -c 'mkdir -p /data; exec nice -n 1 $1'";
+  const commands = `ExecStartPost=redis-cli -a zqSecret1 ping\n${wrapped}\n\n`;
+  const unitText = site[unit]?.replace(/ExecStart=(.*?)\n\n/s, commands) ?? "";
+  const production = { ...site, "site.yaml": siteYaml, [unit]: unitText };
   const drills = below("drills", readFiles(join(FIXTURES, "drills")));
   const project = writeFiles({
     "drillbook.config.json": "{}",
