@@ -28,6 +28,8 @@ export interface RunDrillOptions {
   readonly retries?: number;
   /** Whether the result can be `passed` although this host had to skip some drills. Default: false. */
   readonly allowSkips?: boolean;
+  /** Whether to store all output of the steps, even if they get secrets from outside the repository. Default: false. */
+  readonly showData?: boolean;
   /** Receive the progress and the verdicts. Default: none, so nothing is printed. */
   readonly reporters?: readonly Reporter[];
 }
@@ -55,6 +57,7 @@ const OPTIONS_SCHEMA = z
     controls: z.boolean(),
     retries: z.int().min(0).max(MAX_RETRIES),
     allowSkips: z.boolean(),
+    showData: z.boolean(),
     reporters: z.array(z.custom<Reporter>()),
   } satisfies OptionSchemas<RunDrillOptions>)
   .partial();

@@ -8,7 +8,7 @@ import type { RunDrillOptions } from "./from-code.ts";
 /** The options of `drills()`. Those of `runDrill` apply to every drill. */
 export interface DrillsOptions extends Pick<
   RunDrillOptions,
-  "allowSkips" | "controls" | "out" | "rate" | "retries" | "seed" | "with"
+  "allowSkips" | "controls" | "out" | "rate" | "retries" | "seed" | "showData" | "with"
 > {
   /** Patterns of the drill.ts files, relative to Vitest's root. Default: all below `drills/`. */
   readonly include?: readonly string[];

@@ -58,7 +58,7 @@ export function addRunOptions(command: Command): Command {
     )
     .option(
       "--show-data",
-      "include key names, command output and logs in the reports, even though they may contain data from your backup",
+      "include key names, command output and logs in the reports, even though they may contain your secrets, or data from your backup",
     )
     .option(
       "--rate <n>",

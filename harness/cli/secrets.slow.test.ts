@@ -47,6 +47,28 @@ steps:
   - { block: systemctl, on: failed, saveOutput: NAME }`,
 };
 
+const PRINT_HEX = "printf %s <pw> | od -An -tx1 | tr -d ' '";
+
+/** Steps print a secret in an encoding that the filter does not know: directly, in a nested shell, and before a failure. */
+const HEX_FILES = {
+  "drill.ts": SAVING_FILES["drill.ts"],
+  "runbook.md": [
+    "```sh",
+    PRINT_HEX,
+    `${PRINT_HEX} >&2`,
+    "sudo -i",
+    PRINT_HEX,
+    `(${PRINT_HEX}; echo the reason | tr a-z A-Z >&2; exit 3)`,
+    "```",
+  ].join("\n"),
+  "runbook.plan.yaml":
+    "runbook: runbook.md\nsecrets: [MARKED]\nvalues: { <pw>: $MARKED }\nsteps: [{ block: printf, on: failed }]",
+};
+
+function filesWith(text: string, cwd: string): readonly string[] {
+  return globSync("reports/**", { cwd }).filter((file) => textOf(join(cwd, file)).includes(text));
+}
+
 function textOf(path: string): string {
   if (!statSync(path).isFile()) return "";
 
@@ -84,7 +106,7 @@ test("keeps a run's secrets out of the terminal, the logs, the reports and the h
   expect(textOf(report)).toContain("upload</span> <span>info</span> <span>[secret left out");
 });
 
-test("hides saved values in earlier output, and warns if a compared path still shows one", async (context) => {
+test("hides saved values in earlier output and in earlier paths", async (context) => {
   const cwd = await createProject(context, SAVING_FILES);
   const options = { cwd, stateDir: join(cwd, "state") };
   await startDrillbook(["read", "own/runbook.md", "--accept"], options).ended;
@@ -94,10 +116,50 @@ test("hides saved values in earlier output, and warns if a compared path still s
 
   const output = (run.out() + run.err()).replaceAll(/\s+/g, " ");
   expect(output).toContain("PASSED");
-  expect(output).toContain("is not redacted in the ledger's file-change entries");
+  expect(filesWith("zq42walrus", cwd)).toEqual([]);
 
   const [ledger = ""] = globSync(join(cwd, "reports/*/ledger.ndjson.gz"));
   expect(textOf(ledger)).toContain('"outputTail":"I am at [secret left out');
+});
+
+test("stores only a failed step's stderr if the plan has secrets, unless --show-data is set", async (context) => {
+  const cwd = await createProject(context, HEX_FILES);
+  const options = { cwd, stateDir: join(cwd, "state") };
+  await startDrillbook(["read", "own/runbook.md", "--accept"], options).ended;
+  vi.stubEnv("MARKED", "canary-marked");
+  context.onTestFinished(() => void vi.unstubAllEnvs());
+  const hex = Buffer.from("canary-marked").toString("hex");
+
+  await using run = startDrillbook(["run", "own/drill.ts", "--rate", "20"], options);
+  await run.ended;
+
+  const output = (run.out() + run.err()).replaceAll(/\s+/g, " ");
+  expect(output).toMatch(/runbook\.md.* exit 3 on n\d: "THE REASON"/);
+  expect(output).toContain("The steps' output was left out");
+  expect(output).not.toContain(hex);
+  expect(filesWith(hex, cwd)).toEqual([]);
+  expect(globSync("reports/*/evidence/nodes/*/etcd.log", { cwd })).toHaveLength(3);
+
+  await startDrillbook(["run", "own/drill.ts", "--rate", "20", "--show-data"], options).ended;
+  expect(filesWith(hex, cwd)).not.toEqual([]);
+});
+
+test("has no unredacted log in the reports while it runs, and saves the logs if its worker is killed", async (context) => {
+  const cwd = await createProject(context, { ...FILES, "start.sh": `${FILES["start.sh"]}sleep infinity\n` });
+  const stateDir = join(cwd, "state");
+  const hasRawLog = (): boolean =>
+    globSync(join(stateDir, "**/runs/*/evidence/nodes/*/upload.log")).some((log) => textOf(log).includes("canary-"));
+
+  await using run = startDrillbook(["run", "own/drill.ts", "--rate", "20"], { cwd, stateDir });
+  await vi.waitUntil(hasRawLog, 120_000);
+  expect(filesWith("canary-", cwd)).toEqual([]);
+
+  const [entry = ""] = globSync(join(stateDir, "**/runs/*/run.json"));
+  process.kill((JSON.parse(textOf(entry)) as { worker: { pid: number } }).worker.pid, "SIGKILL");
+  await run.ended;
+
+  expect(filesWith("canary-", cwd)).toEqual([]);
+  expect(filesWith("[secret left out", cwd).join()).toContain("upload.log");
 });
 
 test("takes a plan's secret from the environment, and refuses to run without it", async (context) => {

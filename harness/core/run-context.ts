@@ -9,8 +9,12 @@ export interface RunContext {
   readonly signal: AbortSignal;
   /** The temporary directory for nodes, certificates and sockets. Removed when the run ends. */
   readonly workDir: string;
-  /** The directory for logs and command output, which is kept with the report. */
+  /** The directory for logs and command output. When the run ends, the report gets a redacted copy. */
   readonly evidenceDir: string;
+  /** The directory with the run's ledger, which no machine may get. @internal */
+  readonly runDir?: string;
+  /** Whether only the stderr of the user's failed commands may be recorded, since they get outside secrets. @internal */
+  readonly hidesOutput?: boolean;
   /** The user's host names, by node. A name that the plan maps to a role appears once that role is bound. @internal */
   readonly hostNames?: ReadonlyMap<string, string>;
 }

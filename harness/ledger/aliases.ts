@@ -13,11 +13,14 @@ const SYSTEM_WORDS = [
   "true false t f null info zap new existing http https",
   "NOSPACE CORRUPT",
   "root service timer RuntimeMaxUSec RestartPreventExitStatus",
-  "dev shm run tmp member",
+  "target slice scope mount automount socket path transient frozen",
+  "dev shm run tmp part member d crt",
+  "/etc/cron /etc/crontab /usr/lib/systemd/system/multi-user.target.wants",
   "usage available command commands subcommand deprecated compact compaction",
   "ssh sshd session mux gpg agent",
   "O=system:nodes CN=system:node",
   "/etc/kubernetes/kubelet.conf /var/lib/kubelet/pki/kubelet-client-current.pem",
+  "/etc/kubernetes/manifests/kube-apiserver.yaml",
 ].join(" ");
 
 /** Whether this range of the text lies in the name of a setting, and not in its value. */
@@ -41,8 +44,11 @@ export class Aliases {
   readonly #allowedWords = new Set<string>();
   readonly #wordAliases = new Map<string, string>();
   readonly #secretAliases = new Map<string, string>();
+  readonly #secretPrefix: string;
 
-  constructor() {
+  /** @param secretPrefix begins the alias of a secret's word. A second pass over a ledger needs one of its own. */
+  constructor(secretPrefix = "redacted") {
+    this.#secretPrefix = secretPrefix;
     this.allowWordsOf(SYSTEM_WORDS);
   }
 
@@ -74,7 +80,7 @@ export class Aliases {
       if (mayHoldData) return aliasIn(this.#wordAliases, word, "hidden");
 
       const isSecret = !NUMBER.test(word) && secrets.some((secret) => secret.start < end && start < secret.end);
-      if (isSecret) return aliasIn(this.#wordAliases, word, "redacted");
+      if (isSecret) return aliasIn(this.#wordAliases, word, this.#secretPrefix);
 
       this.allowWordsOf(word);
       return word;

@@ -5,6 +5,7 @@
 import { z } from "zod";
 import { APPLICATION_ENTRIES } from "./application-entries.ts";
 import { BACKUP_ENTRIES } from "./backup-entries.ts";
+import { confirmation } from "./confirmations.ts";
 import { LOG_ENTRIES } from "./log-entries.ts";
 import { MACHINE_ENTRIES } from "./machine-entries.ts";
 import { FILE_ENTRIES } from "./file-entries.ts";
@@ -585,8 +586,14 @@ export const ENTRY_SCHEMAS = {
       exitCode: z.int().nullable(),
       startMs: atMs.nullable(),
       endMs: atMs.nullable(),
-      /** The last 4,000 characters of interleaved stdout and stderr. */
+      /** The last 4,000 characters of interleaved stdout and stderr. With `secretSources`, only of a failed step's stderr. */
       outputTail: text,
+      /** With `secretSources`: the end of stderr. The filter moves it to `outputTail`, or drops it. */
+      stderrTail: text.exactOptional(),
+      /** With `secretSources`: the known messages in the output that was left out. */
+      confirmations: z.array(confirmation).exactOptional(),
+      /** With `secretSources`: the snapshot's path in the output that was left out, if the change log has that path. */
+      restoredPath: setting.exactOptional(),
       /** The size of the step's whole output, before truncation. */
       outputBytes: id,
       /** Number of secrets redacted in the stored output. */

@@ -4,9 +4,8 @@ import { Aliases, isInSettingName } from "./aliases.ts";
 import { ENTRY_SCHEMAS, type LedgerEntry } from "./entries.ts";
 import { HEADER, type LedgerHeader, type RunbookRecord } from "./header.ts";
 import { isCompared, mapTexts, type Privacy } from "./privacy.ts";
+import { LEFT_OUT, withoutPrivateOutput } from "./private-output.ts";
 
-/** Stands in the ledger for a text that may quote the user's backup. Recorded ledgers have it, so do not reword it. */
-export const LEFT_OUT = "[left out; --show-data keeps it]";
 /** Finds secrets only by their format or label, so it treats a text the same throughout a run. */
 const FORMATS = secretFinder();
 
@@ -26,7 +25,9 @@ export class RunFilter {
   readonly hidesData: boolean;
   readonly #sources: string[] = [];
   readonly #aliases = new Aliases();
+  readonly #changedPaths = new Set<string>();
   #hasRunbookStarted = false;
+  #hidesOutput = false;
 
   constructor({ secrets, hidesData, nodes = [], sources = [] }: FilterOptions) {
     this.#secrets = secrets;
@@ -37,6 +38,7 @@ export class RunFilter {
 
   /** The header is written before any machine has the backup, so it only loses its secrets. */
   header(header: LedgerHeader): LedgerHeader {
+    this.#hidesOutput ||= header.secretSources !== undefined;
     const runbook = header.runbook && this.#cleanRunbook(header.runbook);
 
     return mapTexts(HEADER, { ...header, runbook }, this.#cleanSource);
@@ -52,8 +54,12 @@ export class RunFilter {
     if (entry.kind === "node") this.#aliases.allowWordsOf(JSON.stringify(entry));
     // A worker has no `node` entry, and the judge compares its name with the subject of its certificate.
     if (entry.kind === "certificate") this.#aliases.allowWordsOf(entry.node);
+    if (entry.kind === "file-change") this.#changedPaths.add(entry.path);
 
-    return mapTexts(ENTRY_SCHEMAS[entry.kind], entry, (text, privacy, label) => {
+    const isPrivateStep = entry.kind === "step" && this.#hidesOutput;
+    const kept = isPrivateStep ? withoutPrivateOutput(entry, this.#changedPaths) : entry;
+
+    return mapTexts(ENTRY_SCHEMAS[kept.kind], kept, (text, privacy, label) => {
       if (privacy === "dispensable" && this.hidesData) return null;
       return this.text(text, privacy, label);
     });
@@ -89,8 +95,8 @@ export class RunFilter {
       return isInSettingName(text, start, end) ? secret : this.#aliases.ofSecret(secret);
     });
 
-    // Only a step can copy something from the backup into a setting.
-    const mayHoldData = this.hidesData && this.#hasRunbookStarted && privacy === "setting";
+    // Only a step can copy something from the backup, or a secret in any encoding, into a setting.
+    const mayHoldData = (this.hidesData || this.#hidesOutput) && this.#hasRunbookStarted && privacy === "setting";
     return this.#aliases.replaceWords(cleaned, { secrets: this.#secrets.values.find(cleaned), mayHoldData });
   }
 

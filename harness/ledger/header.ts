@@ -416,6 +416,10 @@ const runbook = z.strictObject({
 /** A full copy of the runbook, so that reports need no other file. */
 export type RunbookRecord = Infer<typeof runbook>;
 
+const secretSource = z.enum(["plan-secrets", "vault", "external-network"]);
+/** A way in which a run gets secrets from outside the repository. */
+export type SecretSource = Infer<typeof secretSource>;
+
 /** The ledger's first line. */
 export const HEADER = z.strictObject({
   kind: z.literal("header"),
@@ -454,6 +458,8 @@ export const HEADER = z.strictObject({
   isRecording: z.literal(true).exactOptional(),
   /** The user's backup, if the cluster started from one. `timeSource` says from which time its age at the run's start is counted. */
   backup: z.strictObject({ file: text, ageMs: z.number(), timeSource: text }).exactOptional(),
+  /** Set if the steps' output was left out because of these sources. See private-output.ts. */
+  secretSources: z.array(secretSource).exactOptional(),
   spec,
   environment,
 });

@@ -23,12 +23,18 @@ test.for([
   { value: "10.0.0.1", exposingKinds: [] },
   { value: "https://db1:2380", exposingKinds: [] },
   { value: "/srv/etcd", exposingKinds: [] },
-  { value: "zq7walrus", exposingKinds: ["left-running"] },
-])("hides $value in earlier output, but in no compared text", async ({ exposingKinds, value }) => {
+  { value: "8589934592", exposingKinds: ["left-running"] },
+])("hides $value in earlier output, but keeps it in a compared text", async ({ exposingKinds, value }) => {
   const redacted = await redactFile(textOf(printing(value), running(`app ${value}`)), value);
 
   const text = textOf(printing("[secret left out: value of a variable]"), running(`app ${value}`));
   expect(redacted).toEqual({ text, exposingKinds });
+});
+
+test("gives a value one alias in all compared texts that had it before it became a secret", async () => {
+  const redacted = await redactFile(textOf(running("app zq7walrus"), running("cat /srv/zq7walrus")), "zq7walrus");
+
+  expect(redacted).toEqual({ text: textOf(running("app masked1"), running("cat /srv/masked1")), exposingKinds: [] });
 });
 
 test("changes nothing in a ledger without the value", async () => {

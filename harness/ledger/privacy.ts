@@ -11,6 +11,8 @@ import { z } from "zod";
  * | `identifier`    | see `Aliases`      | kept                                            |
  * | `authored`      | cleaned of secrets | kept                                            |
  * | `safe`          | kept               | kept                                            |
+ *
+ * With secrets from outside the repository, new words in a `setting` get aliases too, and private-output.ts trims each step.
  */
 export type Privacy = "private" | "dispensable" | "quoted" | "setting" | "identifier" | "authored" | "safe";
 

@@ -80,6 +80,7 @@ export { copiesData, isLiteralPath } from "./commands/snapshots.ts";
 export { blocksOf } from "./markdown/markdown.ts";
 export { excerpt, stripMarkup, type Block } from "./markdown/blocks.ts";
 export { anchorOf, isInSection, sectionsOf, type Section } from "./markdown/sections.ts";
+export { filesIn } from "./code/folder.ts";
 export { addSecretsOf, addSecretsOfCode, addSecretsOfPlan, requireSecrets, sourcesOf } from "./secrets.ts";
 export type { ChangeObserver, QuorumObserver, QuorumWatch } from "./execute/execute-options.ts";
 export { restoresPreparedData } from "./plan/check-snapshots.ts";

@@ -34,7 +34,7 @@ export interface RunOptions {
   readonly data?: string | undefined;
   /** The gigabytes of generated data that replace the drill's start data. */
   readonly size?: number;
-  /** Keeps output and key names in the reports, although the cluster starts from a backup. */
+  /** Keeps output and key names in the reports, although the run has a backup, or secrets from outside. */
   readonly showData?: boolean;
   /** The workload's writes per second. Default: the drill's own. */
   readonly rate?: number;

@@ -1,7 +1,7 @@
 /** The sentence that opens a verdict. It states the result, or why there is none. */
-import { unique } from "../../core/index.ts";
+import { listOf, unique } from "../../core/index.ts";
 import { followsFromDefect, locationOfStep, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
-import { entriesOf, type Ledger } from "../../ledger/index.ts";
+import { entriesOf, type Ledger, type SecretSource } from "../../ledger/index.ts";
 import { describeFailure, describeStop, examplesOf, sentencesIn } from "./failure.ts";
 import { describeFigures } from "./figures.ts";
 import { OUTCOME_MEANING, toSentence } from "./format.ts";
@@ -24,7 +24,7 @@ export function openingOf(ledger: Ledger, result: DrillResult, failedStep: Faile
 
   // The excuse for a stop may already describe the blocked request or the refused command.
   const refusals = [describeExternalNetwork(result), ...(result.refusedCommands ?? [])];
-  const [first = "", ...others] = unique([...texts, ...refusals]).map(plainText);
+  const [first = "", ...others] = unique([...texts, ...refusals, describeLeftOutOutput(ledger)]).map(plainText);
   const [headline = OUTCOME_MEANING[result.outcome], ...following] = sentencesOf(first);
   const rest = [following.join(" "), ...others].filter((text) => text !== "");
   return { headline, rest, sources, notes };
@@ -117,6 +117,19 @@ function describeInterruption(ledger: Ledger, notes: readonly string[]): string 
   }
 
   return `Stopped after ${describeLine(ledger, locationOfStep(ledger, step))}. ${reason}`;
+}
+
+const SECRET_SOURCE_NAMES: Readonly<Record<SecretSource, string>> = {
+  "plan-secrets": "the plan's secrets",
+  vault: "an Ansible Vault",
+  "external-network": "allowOutside",
+};
+
+function describeLeftOutOutput({ header }: Ledger): string {
+  if (header.secretSources === undefined) return "";
+
+  const sources = listOf(header.secretSources.map((source) => SECRET_SOURCE_NAMES[source]));
+  return `The steps' output was left out, except for a failed step's stderr, because it may hold secrets from ${sources}. To see it, run the drill with --show-data.`;
 }
 
 function describeExternalNetwork({ allowOutside, blockedDestinations = [] }: DrillResult): string {

@@ -137,7 +137,8 @@ export class DependencyWatch {
     const form = code === undefined ? "markdown" : "code";
 
     // The output shows that the step's shell, whichever it is, has not found the program.
-    const missing = complaintsOf(step)
+    const outputTail = step.stderrTail ?? step.outputTail;
+    const missing = complaintsOf({ outputTail })
       .filter(({ name }) => !this.#isOwnFunction(name))
       .map((named) => ({ ...named, form, searchPath: this.#usesOf(named)[0]?.searchPath ?? "shell" }) as const)
       .find((dependency) => this.#wasMissing(dependency, step.node) && !this.#contents.isInChangeLog(dependency));
@@ -146,7 +147,7 @@ export class DependencyWatch {
       return `${message} ${fix}`;
     }
 
-    return code === undefined || hasSucceeded(step) ? undefined : hintForCode(code, step.outputTail);
+    return code === undefined || hasSucceeded(step) ? undefined : hintForCode(code, outputTail);
   }
 
   /** A shell lacks the runbook's function after a reboot, or on another machine. No package of the site would cure that. */

@@ -61,6 +61,7 @@ interface Case extends Partial<CodeCall> {
   readonly root?: string;
   readonly timeoutMs?: number;
   readonly quorum?: QuorumObserver;
+  readonly hidesOutput?: boolean;
 }
 
 /** Executes the code. `ending` is `passed`, the failure's source location, or the error of a broken run. */
@@ -68,7 +69,15 @@ async function execute(
   context: TestContext,
   file: string,
   text: string,
-  { files, links = {}, quorum, root = mkdtempSync(join(folder, "code-")), timeoutMs = 60_000, ...call }: Case = {},
+  {
+    files,
+    hidesOutput,
+    links = {},
+    quorum,
+    root = mkdtempSync(join(folder, "code-")),
+    timeoutMs = 60_000,
+    ...call
+  }: Case = {},
 ) {
   const { cluster, programs } = await (started ??= startMachines(context));
   const evidenceDir = mkdtempSync(join(folder, "evidence-"));
@@ -107,7 +116,14 @@ async function execute(
   });
   await changeLog.start();
 
-  const options = { run: { ...run, evidenceDir }, programs, cluster, recorder, changeLog, variant: null };
+  const options = {
+    run: { ...run, evidenceDir, hidesOutput: hidesOutput === true },
+    programs,
+    cluster,
+    recorder,
+    changeLog,
+    variant: null,
+  };
   let ending: string;
   try {
     await using runbook = await openRunbook({ file, text, sha256: "", steps: [], unset: [], code: [bound] }, options);
@@ -131,7 +147,9 @@ async function execute(
     ending = `${error.code}: ${error.message}`;
   }
   for (const step of steps) ENTRY_SCHEMAS.step.parse(step);
-  const stored = steps.map(({ outputFile }) => outputFile && readFileSync(join(folder, outputFile), "utf8"));
+  const stored = steps.map(
+    ({ outputFile }) => outputFile && !hidesOutput && readFileSync(join(folder, outputFile), "utf8"),
+  );
   return { ending, entries, steps, stored, output: steps.map(({ outputTail }) => outputTail).join("") };
 }
 
@@ -635,6 +653,58 @@ test.for([
   expect(JSON.stringify(steps)).toContain("hidden-name");
   const filter = new RunFilter({ secrets: runSecrets, hidesData: true, sources: [text] });
   expect(JSON.stringify(steps.map((step) => filter.entry(step)))).not.toContain("hidden-name");
+});
+
+describe("with secrets from outside", () => {
+  const failure = "echo out; echo reason >&2; exit 3";
+
+  test.for<Row>([
+    ["a.sh", `set -e\necho out; echo warning >&2\nsh -c '${failure}'`, ":3 3"],
+    ["a.sh", `#!/bin/sh -e\necho out; echo warning >&2\nssh n1 '${failure}'`, ":3 3"],
+    ["a.sh", "echo out\necho reason >&2\nexit 3", ":3 3"],
+    [
+      "a.sh",
+      `read -rp 'Sure? ' word 2>&1\nread -rp '' word\nsh -c '${failure}'`,
+      ":3 3",
+      { answers: { "Sure?": "y\ny" } },
+    ],
+    ["a.ts", `export default ({ survivor }: any) => survivor.run("${failure}");`, ":1 3"],
+  ])(
+    "keeps the stderr of a failed step of %s apart from its stdout (%#)",
+    async ([file, text, expected, options], context) => {
+      const { ending, steps } = await execute(context, file, text, { ...options, hidesOutput: true });
+
+      expect(ending).toBe(expected);
+      expect(steps.at(-1)?.stderrTail).toBe("reason\n");
+    },
+  );
+
+  test("answers a prompt on stderr", async (context) => {
+    const text = `read -rp 'Sure? ' word\n[ "$word" = yes ]`;
+
+    const { ending } = await execute(context, "a.sh", text, { answers: { "Sure?": "yes" }, hidesOutput: true });
+
+    expect(ending).toBe("passed");
+  });
+
+  test("lets a daemon write to stderr after its script has ended", async (context) => {
+    const daemon = "(until [ -e /tmp/go ]; do sleep 0.1; done; seq 100000 >&2 && touch /tmp/done) &";
+    await execute(context, "a.sh", `trap '' HUP\n${daemon}`, { hidesOutput: true });
+
+    const { ending } = await execute(context, "a.sh", "touch /tmp/go; until [ -e /tmp/done ]; do sleep 0.1; done");
+
+    expect(ending).toBe("passed");
+  });
+
+  test("counts a task's stdout and the message of debug as stdout", async (context) => {
+    const text = play("debug: { msg: out }, failed_when: true, ignore_errors: true", `shell: '${failure}'`);
+
+    const { steps } = await execute(context, "a.yml", text, { hidesOutput: true });
+
+    const stderr = steps.map(({ stderrTail }) => stderrTail).join("");
+    expect(stderr).toMatch(/^reason\n/);
+    expect(stderr).not.toContain("out");
+  });
 });
 
 describe("the host", () => {

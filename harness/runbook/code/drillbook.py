@@ -35,21 +35,26 @@ def wait_at_gate():
         gate.read(1)
 
 
-def output_of(result, keys):
-    lines = [str(result[key]) + "\n" for key in keys if result.get(key)]
-    items = [output_of(item, keys) for item in result.get("results", []) if isinstance(item, dict)]
-    return "".join(lines + items)
+def output_of(result, streams):
+    """Yields the stream and the text of each printed part."""
+    for key, stream in streams.items():
+        if result.get(key):
+            yield stream, str(result[key]) + "\n"
+    for item in result.get("results", []):
+        if isinstance(item, dict):
+            yield from output_of(item, streams)
 
 
-def printed_keys(task, has_failed):
-    """The parts of a result that count as printed. Like `$(...)`, `register` takes the standard output."""
-    keys = ["stderr", "module_stdout", "module_stderr", "censored"]
-    if has_failed or not task.register:
-        keys.insert(0, "stdout")
-    # Other modules repeat their filled-in arguments there.
-    if has_failed or task.action.split(".")[-1] in ("debug", "assert"):
-        keys.append("msg")
-    return keys
+def printed_streams(task, has_failed):
+    """The parts of a result that count as printed, and on which stream. Like `$(...)`, `register` takes stdout."""
+    module = task.action.split(".")[-1]
+    streams = {"stdout": "stdout"} if has_failed or not task.register else {}
+    streams.update(stderr="stderr", module_stdout="stdout", module_stderr="stderr", censored="stderr")
+
+    # A module reports its error there. After a success, most repeat their filled-in arguments there.
+    if has_failed or module in ("debug", "assert"):
+        streams["msg"] = "stdout" if module == "debug" else "stderr"
+    return streams
 
 
 def describe_failure(task, values, login_user):
@@ -153,9 +158,10 @@ class CallbackModule(CallbackBase):
         task = result._task
         values = result._result
 
-        output = output_of(values, printed_keys(task, exit_code != 0)) if ran else "skipped\n"
-        for start in range(0, len(output), OUTPUT_CHARACTERS_PER_EVENT):
-            trace(kind="output", text=output[start:start + OUTPUT_CHARACTERS_PER_EVENT])
+        output = output_of(values, printed_streams(task, exit_code != 0)) if ran else [("stdout", "skipped\n")]
+        for stream, text in output:
+            for start in range(0, len(text), OUTPUT_CHARACTERS_PER_EVENT):
+                trace(kind="output", stream=stream, text=text[start:start + OUTPUT_CHARACTERS_PER_EVENT])
 
         args = self.written_arguments.get(task._uuid) if ran and "censored" not in values else None
         action = self.written_actions.get(task._uuid, task.action)

@@ -1,7 +1,7 @@
 /** The messages between the harness and the process that runs a function runbook. */
 import type { MemberStatus } from "../../ledger/index.ts";
 import type { Machine } from "../../sandbox/machine/index.ts";
-import type { StepStart } from "./step-log.ts";
+import type { StepStart, Stream } from "./step-log.ts";
 
 /** The machines, sent again and again since one may reboot. The first message starts the function. */
 export interface ToFunction {
@@ -25,6 +25,6 @@ export interface MachineFacts extends Pick<Machine, "address" | "name" | "peerUr
 export type FromFunction =
   | { readonly kind: "loaded"; readonly error?: string }
   | { readonly kind: "begin"; readonly key: number; readonly start: StepStart }
-  | { readonly kind: "output"; readonly key: number; readonly chunk: Uint8Array | string }
+  | { readonly kind: "output"; readonly key: number; readonly chunk: Uint8Array | string; readonly stream: Stream }
   | { readonly kind: "end"; readonly key: number; readonly exitCode: number | undefined }
   | { readonly kind: "done"; readonly failedKey?: number };

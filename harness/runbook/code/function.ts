@@ -67,8 +67,8 @@ async function runFunction(child: ChildProcess, code: BoundCode, options: CodeRu
     child.kill("SIGTERM");
   });
   child.on("message", onMessage).on("exit", onExit);
-  for (const stream of [child.stdout, child.stderr]) {
-    stream?.on("data", (chunk: Buffer) => log.running.at(-1)?.write(chunk));
+  for (const stream of ["stdout", "stderr"] as const) {
+    child[stream]?.on("data", (chunk: Buffer) => log.running.at(-1)?.write(chunk, stream));
   }
 
   const sendMachines = (): void => {
@@ -102,7 +102,7 @@ class FunctionSteps {
     if (message.kind === "done") return this.#finish(message);
 
     if (message.kind === "begin") this.#begin(message.key, message.start);
-    if (message.kind === "output") this.#stepByKey.get(message.key)?.write(message.chunk);
+    if (message.kind === "output") this.#stepByKey.get(message.key)?.write(message.chunk, message.stream);
     if (message.kind === "end") this.#end(message.key, message.exitCode);
     return undefined;
   }

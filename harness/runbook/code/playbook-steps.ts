@@ -7,7 +7,7 @@ import { WORKSTATION_ROLE } from "../runbook.ts";
 import type { Code } from "./code.ts";
 import { commandOfTask } from "./outline.ts";
 import type { CodeRunOptions } from "./runner.ts";
-import type { Step } from "./step-log.ts";
+import type { Step, Stream } from "./step-log.ts";
 import { fileOf } from "./terminal.ts";
 
 interface TaskEvent {
@@ -36,10 +36,16 @@ interface EndEvent extends TaskEvent {
   readonly failedTask: FailedTask | null;
 }
 
+interface OutputEvent {
+  readonly kind: "output";
+  readonly stream: Stream;
+  readonly text: string;
+}
+
 type Event =
   | BeginEvent
   | EndEvent
-  | { readonly kind: "output"; readonly text: string }
+  | OutputEvent
   | { readonly kind: "vault"; readonly values: readonly string[] }
   | { readonly kind: "no-hosts"; readonly path: string }
   | { readonly kind: "prompt" }
@@ -55,7 +61,7 @@ export class PlaybookSteps {
   readonly #running = new Map<string, Step>();
   readonly #lastFailureByHost = new Map<string, Step>();
   /** The output of the task that ends next. */
-  #output = "";
+  #output: OutputEvent[] = [];
 
   constructor(code: Code, options: CodeRunOptions) {
     this.#code = code;
@@ -77,7 +83,7 @@ export class PlaybookSteps {
       case "begin":
         return this.#begin(event);
       case "output":
-        this.#output += event.text;
+        this.#output.push(event);
         break;
       case "end":
         this.#end(event);
@@ -123,7 +129,7 @@ export class PlaybookSteps {
 
   #end(event: EndEvent): void {
     const output = this.#output;
-    this.#output = "";
+    this.#output = [];
 
     const step = this.#running.get(keyOf(event));
     if (step === undefined) return;
@@ -132,7 +138,7 @@ export class PlaybookSteps {
     if (event.args !== null) step.start = { ...step.start, command: commandOfTask(event.action, event.args) };
     if (event.delegate !== null) step.start = { ...step.start, node: this.#nodeOf(event.delegate) };
     if (event.failedTask !== null) step.start = { ...step.start, executed: commandOfFailedTask(event.failedTask) };
-    step.write(output);
+    for (const { stream, text } of output) step.write(text, stream);
     step.end(event.exitCode, event.isHandled);
     if (event.exitCode !== 0 && !event.isHandled) this.#lastFailureByHost.set(event.host, step);
   }

@@ -13,7 +13,7 @@ import { hasCopy } from "./copied-files.ts";
 import { inventoryFileOf } from "./inventory.ts";
 import { PlaybookSteps } from "./playbook-steps.ts";
 import { requireMachine, type BoundCode, type OpenRunner, type CodeRunOptions } from "./runner.ts";
-import type { Ending } from "./step-log.ts";
+import type { Ending, Stream } from "./step-log.ts";
 import {
   configureNetwork,
   copyFolder,
@@ -141,7 +141,7 @@ async function runPlaybook(code: BoundCode, options: CodeRunOptions): Promise<En
   await options.changeLog?.skip();
 
   const steps = new PlaybookSteps(code, options);
-  const chunks: Uint8Array[] = [];
+  const chunks: { readonly bytes: Uint8Array; readonly stream: Stream }[] = [];
   const program = {
     machine,
     placement,
@@ -149,20 +149,20 @@ async function runPlaybook(code: BoundCode, options: CodeRunOptions): Promise<En
     command: ansible.map(shellQuote).join(" "),
     onTrace: (text: string) => steps.onTrace(text),
     waitsAfter: (text: string) => text.startsWith('{"kind": "begin"'),
-    onOutput: (chunk: Uint8Array) => void chunks.push(chunk),
+    onOutput: (bytes: Uint8Array, stream: Stream) => void chunks.push({ bytes, stream }),
   };
   const result = await runInTerminal(code, program, options);
-  const output = Buffer.concat(chunks).toString();
 
   // Ansible reads the file of an `include_tasks` only when it gets there.
   if (result.exitCode === PARSER_ERROR_EXIT_CODE && steps.failed === undefined) {
-    const { location, reason } = parseLoadError(code, output);
+    const errorChunks = chunks.filter(({ stream }) => stream === "stderr" || !options.run.hidesOutput);
+    const { location, reason } = parseLoadError(code, Buffer.concat(errorChunks.map(({ bytes }) => bytes)).toString());
     steps.playbook.start = { ...steps.playbook.start, ...location };
-    steps.playbook.write(reason);
+    steps.playbook.write(reason, "stderr");
     return { ...result, failed: [steps.playbook] };
   }
 
-  steps.playbook.write(output);
+  for (const { bytes, stream } of chunks) steps.playbook.write(bytes, stream);
   if (result.exitCode === 0) return { ...result, failed: [] };
 
   const failed = [...(steps.failed ?? [])];

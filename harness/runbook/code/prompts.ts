@@ -56,7 +56,8 @@ export class ScriptPrompts implements Disposable {
 
   #reportUnanswered(step: Step): void {
     const lines = redact(this.#screen).slice(-1000).trim().split("\n");
-    step.hint = `The step waited for a reply to "${lines.at(-1)}". Add one to the drill's "answers".`;
+    const prompt = this.#log.hidesOutput ? "a prompt" : `"${lines.at(-1)}"`;
+    step.hint = `The step waited for a reply to ${prompt}. Add one to the drill's "answers".`;
     this.#unanswered.abort();
   }
 }

@@ -9,7 +9,7 @@ import type { Code } from "./code.ts";
 import { exitGuardOf } from "./exit-guard.ts";
 import { linesOf, scriptLines, topLevelOf, type Lines } from "./outline.ts";
 import { backgroundStatementsOf, isForSh, type Trace } from "./script-tracer.ts";
-import type { Step, StepLog } from "./step-log.ts";
+import { replayOf, type Step, type StepLog, type Stream } from "./step-log.ts";
 import { fileOf, folderOf, pathOnMachine } from "./terminal.ts";
 
 /** The script itself or one of its background jobs, with the subshells that it waits for. */
@@ -46,7 +46,7 @@ export class ScriptSteps implements Disposable {
   readonly #poll = setInterval(() => this.#endFinishedJobs(), POLL_JOBS_EVERY_MS);
   #lastLane = this.#main;
   #isExiting = false;
-  #lastOutput = "";
+  #lastOutput: Pick<Step, "stderrTail" | "tail"> = { stderrTail: "", tail: "" };
 
   constructor(code: Code, log: StepLog, { machine, name: node, role }: ScriptMachine) {
     this.#code = code;
@@ -82,8 +82,8 @@ export class ScriptSteps implements Disposable {
   }
 
   /** All jobs share the terminal, so output goes to the step that was traced last. */
-  write(chunk: Uint8Array): void {
-    (this.#lastLane.step ?? this.#main.step ?? this.#wholeScript).write(chunk);
+  write(chunk: Uint8Array, stream: Stream): void {
+    (this.#lastLane.step ?? this.#main.step ?? this.#wholeScript).write(chunk, stream);
   }
 
   succeed(): void {
@@ -96,8 +96,9 @@ export class ScriptSteps implements Disposable {
     step.exitCode ??= exitCode;
 
     // The reason for an `exit` is what the script printed last. A tail that was cut may begin inside a secret.
-    if (this.#isExiting && step.tail === "" && this.#lastOutput.length < TAIL_CHARACTERS) {
-      step.write(Buffer.from(this.#lastOutput, "latin1"));
+    if (this.#isExiting && step.tail === "" && this.#lastOutput.tail.length < TAIL_CHARACTERS) {
+      const { stream, text } = replayOf(this.#lastOutput, this.#log);
+      step.write(Buffer.from(text, "latin1"), stream);
     }
 
     if (this.#isExiting) this.#noteExitGuard(step);
@@ -216,7 +217,7 @@ export class ScriptSteps implements Disposable {
 
     lane.step = undefined;
     step.end(exitCode, true);
-    if (step.tail !== "") this.#lastOutput = step.tail;
+    if (step.tail !== "") this.#lastOutput = step;
   }
 
   #writtenCommand(file: string, line: number): Lines | undefined {

@@ -105,7 +105,7 @@ async function runOnMachine(
     command,
     onTrace: (text) => steps.onTrace(parseTrace(text)),
     waitsAfter: (text) => parseTrace(text).waitsAtGate,
-    onOutput: (chunk) => steps.write(chunk),
+    onOutput: (chunk, stream) => steps.write(chunk, stream),
   };
   const run = { ...options.run, signal: AbortSignal.any([options.run.signal, cancellation]) };
 

@@ -64,11 +64,13 @@ export async function runSetup(code: Code, cluster: Target["cluster"], run: RunC
 
   const variables = Object.entries(variablesOf({ bindings: [], cluster })).map((pair) => pair.join("="));
   const words = ["env", ...variables, ...programOf(code, inventory), pathOnMachine(code)];
+  const output = `${tempFolder}/output`;
+  const redirections = run.hidesOutput ? `>/dev/null 2>${output}` : `>${output} 2>&1`;
   const commands = [
     moveFilesCommand(tempFolder, folderOf(code)),
     `cd ${shellQuote(folderOf(code))}`,
     // Ansible refuses a pipe that does not block.
-    `${words.map(shellQuote).join(" ")} >${tempFolder}/output 2>&1`,
+    `${words.map(shellQuote).join(" ")} ${redirections}`,
   ];
 
   await using attribution = new AsyncDisposableStack();
@@ -79,8 +81,8 @@ export async function runSetup(code: Code, cluster: Target["cluster"], run: RunC
   } catch (cause) {
     run.signal.throwIfAborted();
 
-    const output = lastLinesOf(workstation, `${tempFolder}/output`) || messageOf(cause);
-    throw new DrillError("environment", "setup", `the site's setup, ${code.file}, failed:\n${output}`, { cause });
+    const reason = lastLinesOf(workstation, output) || messageOf(cause);
+    throw new DrillError("environment", "setup", `the site's setup, ${code.file}, failed:\n${reason}`, { cause });
   }
 }
 

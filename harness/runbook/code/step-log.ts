@@ -1,10 +1,10 @@
 /** Records the steps of a script, a playbook or a function. These steps are only discovered while it runs. */
-import { basename, join, posix } from "node:path";
-import { redact, runSecrets } from "../../core/index.ts";
+import { basename, posix } from "node:path";
+import { redact, runSecrets, type RunContext } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import type { ExecutedCommand } from "../dependencies/dependency.ts";
 import { attemptSuffix, type StartOptions } from "../execute/execute-options.ts";
-import { openStepOutput, TAIL_CHARACTERS, type StepOutput } from "../execute/step-output.ts";
+import { openStepOutput, stepOutputPath, TAIL_CHARACTERS, type StepOutput } from "../execute/step-output.ts";
 import type { Code } from "./code.ts";
 
 /** What runs, and where. Steps with the same `unit` belong to one top-level command, task or `step()`; "" is none. */
@@ -23,17 +23,22 @@ export interface StepStart extends Pick<StepEntry, "exitGuard" | "id" | "line"> 
   readonly unit: string;
 }
 
+/** Where a chunk of output comes from. All that a terminal shows counts as `stdout`. */
+export type Stream = "stderr" | "stdout";
+
 /** A step that has started and is not recorded yet. */
 export interface Step {
   start: StepStart;
   /** The end of its output, one character for each byte. */
   tail: string;
+  /** The same for what is known to be stderr. */
+  stderrTail: string;
   startMs: number;
   exitCode?: number | null;
   endMs?: number;
   /** Set if Drillbook itself knows what the step has missed. */
   hint?: string;
-  write(chunk: Uint8Array | string): void;
+  write(chunk: Uint8Array | string, stream: Stream): void;
   /** Ends the step. A failure is recorded once it is known whether the code goes on after it. */
   end(exitCode: number | null, isHandled?: boolean): void;
   /** Leaves the step out of the ledger. */
@@ -87,6 +92,11 @@ export class StepLog {
   /** The steps that have not ended, oldest first. */
   get running(): readonly Step[] {
     return [...this.#pending.keys()].filter(({ endMs }) => endMs === undefined);
+  }
+
+  /** Whether only the stderr of a failed step is stored. */
+  get hidesOutput(): boolean {
+    return this.#options.run.hidesOutput === true;
   }
 
   /** Names a step by about the first 60 characters of its command. */
@@ -183,10 +193,12 @@ export class StepLog {
       start,
       startMs: clock.nowMs(),
       tail: "",
-      write: (chunk) => {
+      stderrTail: "",
+      write: (chunk, stream) => {
         const bytes = Buffer.from(chunk);
         step.tail = (step.tail + bytes.toString("latin1")).slice(-TAIL_CHARACTERS);
-        if (!state.isRepeat && bytes.length > 0) this.#keepOutput(state, bytes);
+        if (stream === "stderr") step.stderrTail = (step.stderrTail + bytes.toString("latin1")).slice(-TAIL_CHARACTERS);
+        if (!state.isRepeat && bytes.length > 0) this.#keepOutput(state, bytes, stream);
       },
       end: (exitCode, isHandled = false) => {
         step.exitCode = exitCode;
@@ -210,9 +222,9 @@ export class StepLog {
     return step;
   }
 
-  #keepOutput(state: StepState, bytes: Uint8Array): void {
-    state.output ??= openStepOutput(join(this.#options.run.evidenceDir, "steps", state.outputName), runSecrets);
-    void state.output.then((output) => output.write(bytes));
+  #keepOutput(state: StepState, bytes: Uint8Array, stream: Stream): void {
+    state.output ??= openStepOutput(stepOutputPath(this.#options.run, state.outputName), runSecrets);
+    void state.output.then((output) => (stream === "stderr" ? output.writeStderr(bytes) : output.write(bytes)));
   }
 
   #recordPending(ending: Ending | null): void {
@@ -243,7 +255,10 @@ export class StepLog {
     this.#pending.delete(step);
     this.count++;
     // A tail that was cut may begin inside a secret.
-    if (state.isRepeat && tail.length < TAIL_CHARACTERS) this.#keepOutput(state, Buffer.from(tail, "latin1"));
+    if (state.isRepeat && tail.length < TAIL_CHARACTERS) {
+      const { stream, text } = replayOf(step, run);
+      this.#keepOutput(state, Buffer.from(text, "latin1"), stream);
+    }
 
     this.#recording = this.#recording.then(async () => {
       const outputFields = await this.#closeOutput(state);
@@ -291,8 +306,19 @@ export class StepLog {
     const output = await state.output;
     if (output === undefined) return { outputTail: "", outputBytes: 0, redactions: 0, outputFile: null };
 
-    const { bytes, error, redactions, tail } = await output.close();
-    const path = posix.join(basename(this.#options.run.evidenceDir), "steps", state.outputName);
-    return { outputTail: tail, outputBytes: bytes, redactions, outputFile: error === null ? path : null };
+    const { evidenceDir, hidesOutput } = this.#options.run;
+    const { bytes, error, redactions, stderrTail, tail } = await output.close();
+    const path = posix.join(basename(evidenceDir), "steps", state.outputName);
+
+    const fields = { outputTail: tail, outputBytes: bytes, redactions, outputFile: error === null ? path : null };
+    return hidesOutput ? { ...fields, stderrTail } : fields;
   }
+}
+
+/** The end of a step's output, to write it later. If only stderr may be stored, that is preferred. */
+export function replayOf(
+  { stderrTail, tail }: Pick<Step, "stderrTail" | "tail">,
+  { hidesOutput }: Pick<RunContext, "hidesOutput">,
+): { readonly stream: Stream; readonly text: string } {
+  return hidesOutput && stderrTail !== "" ? { stream: "stderr", text: stderrTail } : { stream: "stdout", text: tail };
 }

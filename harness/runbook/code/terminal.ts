@@ -4,6 +4,7 @@ import { realpathSync } from "node:fs";
 import { dirname, join, posix, relative } from "node:path";
 import { hostNameOf, isInside, runSecrets, shellQuote, type RunContext } from "../../core/index.ts";
 import { runOn, UNSET_LIST_VARIABLE, type BlockResult, type MachineDriver } from "../../sandbox/machine/index.ts";
+import { awaitLastStderr, openStderrPipe } from "../execute/stderr-pipe.ts";
 import { ETCDCTL_VARIABLES } from "../plan/steps.ts";
 import { addArguments } from "../secrets.ts";
 import { DEFAULT_REPOSITORY_PATH, type Code } from "./code.ts";
@@ -12,7 +13,7 @@ import { userFilesFilter } from "./folder.ts";
 import { openGate } from "./gate.ts";
 import { ScriptPrompts } from "./prompts.ts";
 import type { BoundCode, CodeRunOptions } from "./runner.ts";
-import type { Step } from "./step-log.ts";
+import type { Step, Stream } from "./step-log.ts";
 import { substituteCommand } from "./substitute.ts";
 import { filterOf } from "./tracked-files.ts";
 
@@ -64,7 +65,7 @@ export async function copyFolder(
   isWanted: (path: string) => boolean = () => true,
 ): Promise<void> {
   const isUserFile = userFilesFilter(code.root);
-  const isOwn = (path: string): boolean => isUserFile(path) && path !== dirname(run.evidenceDir);
+  const isOwn = (path: string): boolean => isUserFile(path) && path !== run.runDir;
   const isAllowed = strictFilterOf(code) ?? isOwn;
 
   await machine.disk.copyIn(code.root, target, {
@@ -133,7 +134,7 @@ export interface TerminalProgram {
   readonly onTrace: (text: string) => Step | undefined;
   /** Whether the program waits at the gate in `tempFolder` after this trace. Default: always. */
   readonly waitsAfter?: (text: string) => boolean;
-  readonly onOutput: (chunk: Uint8Array) => void;
+  readonly onOutput: (chunk: Uint8Array, stream: Stream) => void;
 }
 
 const MARK = "\u001d";
@@ -149,7 +150,7 @@ export async function runInTerminal(
   const { log, run } = options;
 
   if (placement.result.exitCode !== 0) {
-    program.onOutput(placement.output);
+    program.onOutput(placement.output, "stderr");
     return placement.result;
   }
 
@@ -157,10 +158,17 @@ export async function runInTerminal(
   using prompts = new ScriptPrompts(code.answers ?? {}, log, (text) => void keyboard.write(text));
   await using gate = await openGate(machine.disk, tempFolder, log);
 
-  const onOutput = (chunk: Buffer): void => {
-    program.onOutput(chunk);
+  const onOutput = (chunk: Buffer, stream: Stream = "stdout"): void => {
+    program.onOutput(chunk, stream);
     prompts.see(chunk.toString());
   };
+
+  // A terminal mixes both streams. A daemon may keep the pipe after the program's end, when no step is left for its output.
+  let isRunning = true;
+  const onStderr = (chunk: Buffer): void => {
+    if (isRunning) onOutput(chunk, "stderr");
+  };
+  await using stderr = run.hidesOutput ? await openStderrPipe(machine, onStderr) : undefined;
 
   const onTrace = (text: string): void => {
     prompts.stopWaiting();
@@ -179,8 +187,10 @@ export async function runInTerminal(
   const limits = { timeoutMs: code.timeoutMs, signal: AbortSignal.any([run.signal, prompts.signal]), output };
 
   try {
-    const block = await terminalCommands(code, program, options);
+    const block = await terminalCommands(code, program, options, stderr?.path);
     const result = await session.run(block, limits);
+    await awaitLastStderr();
+
     if (result.status === "timed-out") prompts.reportOpenPrompt();
     return result;
   } catch (error) {
@@ -188,8 +198,10 @@ export async function runInTerminal(
     if (prompts.signal.aborted) return { status: "timed-out", exitCode: null };
     if (!(error instanceof EmptyValueError)) throw error;
 
-    program.onOutput(Buffer.from(`${error.message}\n`));
+    program.onOutput(Buffer.from(`${error.message}\n`), "stderr");
     return { status: "ran", exitCode: 1 };
+  } finally {
+    isRunning = false;
   }
 }
 
@@ -203,7 +215,7 @@ async function evaluate(
   machine: MachineDriver,
   options: CodeRunOptions,
 ): Promise<string> {
-  const limits = { signal: options.run.signal, timeoutMs: code.timeoutMs };
+  const limits = { ...options.run, timeoutMs: code.timeoutMs };
   // What a repetition misses, the first run may have moved.
   const mayBeEmpty = options.isRepetition === true;
 
@@ -216,7 +228,12 @@ async function evaluate(
   });
 }
 
-async function terminalCommands(code: BoundCode, program: TerminalProgram, options: CodeRunOptions): Promise<string> {
+async function terminalCommands(
+  code: BoundCode,
+  program: TerminalProgram,
+  options: CodeRunOptions,
+  stderrPath: string | undefined,
+): Promise<string> {
   const { command, machine, tempFolder } = program;
   const shellWordsOf = async (words: readonly string[]): Promise<readonly string[]> => {
     const values = await Promise.all(words.map(async (word) => evaluate(word, code, machine, options)));
@@ -228,9 +245,10 @@ async function terminalCommands(code: BoundCode, program: TerminalProgram, optio
   const assignments = Object.entries(code.env ?? {}).map(([name, value]) => `${name}=${value}`);
   const variables = await shellWordsOf(assignments);
   const args = await shellWordsOf(code.args ?? []);
+  const redirections = stderrPath === undefined ? [] : [`2>${stderrPath}`];
 
   // With job control the program is a job, as in the user's shell, and what it leaves running gets no SIGHUP.
-  const line = `stty -echo -onlcr cols 200; set -m; env ${[...variables, command, ...args].join(" ")}; exit $?`;
+  const line = `stty -echo -onlcr cols 200; set -m; env ${[...variables, command, ...args, ...redirections].join(" ")}; exit $?`;
   const openTerminal = `SHELL=/bin/bash script --quiet --return --command ${shellQuote(line)} /dev/null`;
   return `cd ${shellQuote(folderOf(code))} && ${openTerminal} <${tempFolder}/keyboard`;
 }

@@ -1,5 +1,5 @@
 /** Runs a runbook's steps in order on their machines and records the results. Stops at the first failure. */
-import { basename, join, posix } from "node:path";
+import { basename, posix } from "node:path";
 import { hostNameOf, runSecrets } from "../../core/index.ts";
 import { hasSucceeded, type Recorder, type RunbookPart, type StepEntry } from "../../ledger/index.ts";
 import type { OpenCode } from "../code/runner.ts";
@@ -27,7 +27,8 @@ import {
 } from "../runbook.ts";
 import { runWithSavedOutputs } from "./saved-outputs.ts";
 import { saveShellState } from "./shell-state.ts";
-import { openStepOutput } from "./step-output.ts";
+import { awaitLastStderr } from "./stderr-pipe.ts";
+import { openStepOutput, stepOutputPath } from "./step-output.ts";
 
 export interface ExecuteOptions extends PartOptions {
   readonly runbook: Runbook;
@@ -239,7 +240,7 @@ export function machineFor(role: string, { cluster, bindings }: Target): NamedMa
 
 async function runStep(
   step: RunbookStep,
-  { environment, jobs, name, session }: MachineShell,
+  { environment, jobs, name, session, stderr }: MachineShell,
   options: Start,
   cancellation: AbortSignal,
 ): Promise<StepEntry> {
@@ -250,7 +251,8 @@ async function runStep(
 
   const stepNumber = String(runbook.steps.indexOf(step) + 1).padStart(2, "0");
   const fileName = `${options.isRepetition ? "again-" : ""}${stepNumber}-line-${step.line}${attemptSuffix(options)}.txt`;
-  const output = await openStepOutput(join(run.evidenceDir, "steps", fileName), runSecrets);
+  const output = await openStepOutput(stepOutputPath(run, fileName), runSecrets);
+  stderr.listener = output.writeStderr;
 
   const startMs = (await options.changeLog?.settleBeforeStep()) ?? run.clock.nowMs();
   let result: Pick<StepEntry, "exitCode" | "status">;
@@ -261,7 +263,7 @@ async function runStep(
   try {
     const onJobs = (pids: readonly number[]): void => jobs.update(pids, startMs);
     const signal = AbortSignal.any([run.signal, cancellation]);
-    const limits = { timeoutMs: step.timeoutMs, signal, output: output.write, onJobs };
+    const limits = { timeoutMs: step.timeoutMs, signal, output: output.write, onJobs, printError: output.writeStderr };
     const expanded = { ...step, text: expandVariables(step.text, environment) };
     const attempts = withRetries(step, run, async () => runWithSavedOutputs(expanded, session, limits, run));
 
@@ -276,11 +278,13 @@ async function runStep(
     recordInterruption(started, options);
     throw error;
   } finally {
+    await awaitLastStderr();
+    stderr.listener = undefined;
     [capturedOutput] = await Promise.all([output.close(), settling]);
   }
 
   if (capturedOutput.error !== null) {
-    const message = `the output of step "${step.id}" could not be kept in ${fileName}: ${capturedOutput.error}; free space there, or choose another folder with --out`;
+    const message = `the output of step "${step.id}" could not be kept in ${fileName}: ${capturedOutput.error}; free up disk space`;
     recorder.record({ kind: "run-error", atMs: run.clock.nowMs(), outcome: "broken", phase: "runbook", message });
   }
 
@@ -298,6 +302,7 @@ async function runStep(
     startMs,
     endMs,
     outputTail: capturedOutput.tail.replaceAll(`${UNSET_VARIABLE_MARKER}\n`, ""),
+    ...(run.hidesOutput && { stderrTail: capturedOutput.stderrTail }),
     outputBytes: capturedOutput.bytes,
     redactions: capturedOutput.redactions,
     outputFile: capturedOutput.error === null ? posix.join(basename(run.evidenceDir), "steps", fileName) : null,

@@ -6,6 +6,7 @@ import { BackgroundJobs } from "./background-jobs.ts";
 import type { NamedMachine, PartOptions, Target } from "./execute-options.ts";
 import type { RebootCount } from "./reboots.ts";
 import { restoreShellState } from "./shell-state.ts";
+import { openStderrPipe } from "./stderr-pipe.ts";
 
 type Options = PartOptions & { readonly runbook: Runbook };
 
@@ -26,6 +27,12 @@ export interface MachineShell {
   readonly session: ShellSession;
   readonly jobs: BackgroundJobs;
   readonly environment: Readonly<Record<string, string>>;
+  /** If the run hides output, `session` delivers only stdout, and stderr goes to the listener here. */
+  readonly stderr: StderrRelay;
+}
+
+interface StderrRelay {
+  listener?: ((chunk: Uint8Array) => void) | undefined;
 }
 
 /** Keeps one open shell per machine, even if the runbook refers to that machine by several names. */
@@ -101,7 +108,11 @@ export class MachineShells implements AsyncDisposable {
     if (exitCode !== 0) await session.run(expandVariables(logins.script, environment), limits);
   }
 
-  async #openShell(key: string, { isSnapshot }: RunbookStep, { name, machine }: NamedMachine): Promise<MachineShell> {
+  async #openShell(
+    key: string,
+    { isSnapshot, timeoutMs }: RunbookStep,
+    { name, machine }: NamedMachine,
+  ): Promise<MachineShell> {
     const { unset, workstationFolder } = this.#options.runbook;
     const environment = { ...variablesOf(this.currentTarget) };
     if (isSnapshot) Object.assign(environment, ownToolsVariables(machine));
@@ -112,8 +123,17 @@ export class MachineShells implements AsyncDisposable {
     runSecrets.addVariables({ ...machine.environment, ...environment });
     if (this.#endedShells.delete(key)) await restoreShellState(session, this.#options.run);
 
+    const stderr: StderrRelay = {};
+    const { hidesOutput, signal } = this.#options.run;
+    if (hidesOutput) {
+      await using pipe = await openStderrPipe(machine, (chunk) => stderr.listener?.(chunk));
+      // The spare descriptor keeps the pipe open for type-in-shell.sh, even if a step redirects its own stderr.
+      const redirection = `__drillbook_stderr=${pipe.path}; exec 2>${pipe.path} 242>&2`;
+      await session.run(redirection, { timeoutMs, signal, output: () => {} });
+    }
+
     const jobs = this.#stack.use(new BackgroundJobs({ name, machine }, this.#options));
-    const shell = { name, session, jobs, environment };
+    const shell = { name, session, jobs, environment, stderr };
     this.#open.set(key, shell);
     return shell;
   }

@@ -18,7 +18,7 @@ async function commandsAfter(stdout: string): Promise<readonly string[]> {
 
     return { status: "ran", exitCode: 0 };
   };
-  const limits = { signal: scratch.run.signal, timeoutMs: 1000, output: () => {} };
+  const limits = { signal: scratch.run.signal, timeoutMs: 1000, output: () => {}, printError: () => {} };
 
   for (const step of [SAVING_STEP, USING_STEP]) {
     await runWithSavedOutputs(step, { run } as ShellSession, limits, scratch.run);

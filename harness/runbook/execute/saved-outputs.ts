@@ -6,6 +6,10 @@ import type { RunbookStep } from "../runbook.ts";
 import { MAX_OUTPUT_BYTES } from "./step-output.ts";
 
 type Limits = Parameters<ShellSession["run"]>[1];
+type StepLimits = Limits & {
+  /** Gets Drillbook's own reason for a failure. */
+  readonly printError: (chunk: Uint8Array) => void;
+};
 type SavedOutput = NonNullable<RunbookStep["savedOutput"]>;
 
 /** What a step's stdout offers as its value. */
@@ -41,19 +45,20 @@ const valuesByRun = new WeakMap<RunContext, Map<string, string>>();
 export async function runWithSavedOutputs(
   { savedOutput, text, usedOutputs = [], usedSecrets = [] }: RunbookStep,
   session: ShellSession,
-  limits: Limits,
+  limits: StepLimits,
   run: RunContext,
 ): Promise<BlockResult> {
   const values = valuesByRun.get(run) ?? new Map<string, string>();
   valuesByRun.set(run, values);
   const print = (line: string): void => limits.output(Buffer.from(`${line}\n`));
+  const printError = (message: string): void => limits.printError(Buffer.from(`drillbook: ${message}\n`));
 
   let script = text;
   for (const name of usedSecrets) script = script.replaceAll(`{{${name}}}`, process.env[name] ?? "");
   for (const name of usedOutputs) {
     const value = values.get(name);
     if (value === undefined) {
-      print(`drillbook: no earlier step has saved $${name}.`);
+      printError(`no earlier step has saved $${name}.`);
       return CANNOT_RUN;
     }
     script = script.replaceAll(`{{${name}}}`, value);
@@ -74,7 +79,7 @@ export async function runWithSavedOutputs(
   }
 
   if (selection.problem !== undefined) {
-    print(`drillbook: cannot save $${name}, because ${selection.problem}`);
+    printError(`cannot save $${name}, because ${selection.problem}`);
     return FAILED;
   }
 

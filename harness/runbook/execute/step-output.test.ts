@@ -25,13 +25,19 @@ test("writes the output byte for byte", async () => {
 });
 
 test("writes an empty file when there is no output", async () => {
-  await expect(capture("a.txt", [])).resolves.toEqual({ bytes: 0, tail: "", redactions: 0, error: null });
+  await expect(capture("a.txt", [])).resolves.toEqual({
+    bytes: 0,
+    tail: "",
+    stderrTail: "",
+    redactions: 0,
+    error: null,
+  });
   await expect(readFile(join(folder, "steps/a.txt"), "utf8")).resolves.toBe("");
 });
 
 test("truncates the file at the limit, but not the byte count or the tail", async () => {
   const kept = await capture("a.txt", ["abcd", "efgh", "ijkl"].map(Buffer.from), 6);
-  expect(kept).toEqual({ bytes: 12, tail: "abcdefghijkl", redactions: 0, error: null });
+  expect(kept).toEqual({ bytes: 12, tail: "abcdefghijkl", stderrTail: "", redactions: 0, error: null });
   await expect(readFile(join(folder, "steps/a.txt"), "utf8")).resolves.toBe(
     "abcdef\n[truncated: 6 more bytes were not saved]\n",
   );

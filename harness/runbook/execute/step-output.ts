@@ -4,9 +4,9 @@
  */
 import { createWriteStream, type WriteStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { finished } from "node:stream/promises";
-import { messageOf, streamRedactor, type SecretFinder } from "../../core/index.ts";
+import { messageOf, streamRedactor, type RunContext, type SecretFinder } from "../../core/index.ts";
 
 /** The file size limit, so that a runaway loop cannot fill the disk. */
 export const MAX_OUTPUT_BYTES = 10_000_000;
@@ -25,6 +25,8 @@ const GO_STACKS = new RegExp(`(?:${GOROUTINE.source})+(?:${REGISTERS.source})?`,
 /** Collects the output of one step while the step runs. */
 export interface StepOutput {
   readonly write: (chunk: Uint8Array) => void;
+  /** Like `write`, for a chunk that is known to come from stderr. */
+  readonly writeStderr: (chunk: Uint8Array) => void;
   /** Flushes and closes the file. Never throws: a write error is returned in the result's `error`. */
   close(): Promise<CapturedOutput>;
 }
@@ -33,10 +35,16 @@ export interface StepOutput {
 export interface CapturedOutput {
   readonly bytes: number;
   readonly tail: string;
+  readonly stderrTail: string;
   /** The number of secrets that were redacted. */
   readonly redactions: number;
   /** The write error, or null. Truncation at the size limit is not an error. */
   readonly error: string | null;
+}
+
+/** The file for a step's output. Private output lies in the work folder, of which the report gets no copy. */
+export function stepOutputPath({ evidenceDir, hidesOutput, workDir }: RunContext, fileName: string): string {
+  return join(hidesOutput ? workDir : evidenceDir, "steps", fileName);
 }
 
 /** Creates the output file and its folder. Never throws. */
@@ -61,29 +69,25 @@ export async function openStepOutput(
 
   const redactor = streamRedactor(secrets);
   let bytes = 0;
-  let tailChunks: Buffer[] = [];
-  let bufferedBytes = 0;
-  const trimTailBuffer = (): Buffer => {
-    const tail = Buffer.concat(tailChunks).subarray(-TAIL_BYTES);
-    tailChunks = [tail];
-    bufferedBytes = tail.length;
-    return tail;
+  const outputEnd = new StreamEnd();
+  const stderrEnd = new StreamEnd();
+
+  const write = (chunk: Uint8Array): void => {
+    const remainingBytes = maxBytes - bytes;
+    bytes += chunk.byteLength;
+
+    // Copy the chunk, since the caller may reuse its buffer before the write completes.
+    const copy = Buffer.from(chunk);
+    // Backpressure can be ignored, because `maxBytes` bounds the pending data.
+    if (remainingBytes > 0 && writeError === null) file?.write(redactor.write(copy.subarray(0, remainingBytes)));
+    outputEnd.append(copy);
   };
 
   return {
-    write: (chunk) => {
-      const remainingBytes = maxBytes - bytes;
-      bytes += chunk.byteLength;
-
-      // Copy the chunk, since the caller may reuse its buffer before the write completes.
-      const copy = Buffer.from(chunk);
-      // Backpressure can be ignored, because `maxBytes` bounds the pending data.
-      if (remainingBytes > 0 && writeError === null) file?.write(redactor.write(copy.subarray(0, remainingBytes)));
-
-      tailChunks.push(copy);
-      bufferedBytes += copy.length;
-      // Trim the buffer only occasionally, because trimming copies it and some commands print one byte at a time.
-      if (bufferedBytes > 16 * TAIL_BYTES) trimTailBuffer();
+    write,
+    writeStderr: (chunk) => {
+      write(chunk);
+      stderrEnd.append(Buffer.from(chunk));
     },
     close: async () => {
       const droppedBytes = bytes - maxBytes;
@@ -93,18 +97,49 @@ export async function openStepOutput(
         await finished(file).catch(recordError);
       }
 
-      const rawTail = dropPartialPrivateKey(trimTailBuffer().toString("latin1"), bytes);
-      const redactedTail = secrets.redact(rawTail, "latin1");
-      const tail = redactedTail.text.replaceAll(GO_STACKS, "[stack traces left out]\n");
+      const tail = outputEnd.redacted(secrets);
       const isTailInFile = writeError === null && droppedBytes <= 0;
       return {
         bytes,
-        tail: decodeTail(Buffer.from(tail, "latin1")),
-        redactions: redactor.redactionCount() + (isTailInFile ? 0 : redactedTail.secretCount),
+        tail: tail.text,
+        stderrTail: stderrEnd.redacted(secrets).text,
+        redactions: redactor.redactionCount() + (isTailInFile ? 0 : tail.secretCount),
         error: writeError,
       };
     },
   };
+}
+
+/** Buffers the last `TAIL_BYTES` of a stream. */
+class StreamEnd {
+  #chunks: Buffer[] = [];
+  #bufferedBytes = 0;
+  #streamBytes = 0;
+
+  append(chunk: Buffer): void {
+    this.#chunks.push(chunk);
+    this.#bufferedBytes += chunk.length;
+    this.#streamBytes += chunk.length;
+
+    // Trim the buffer only occasionally, because trimming copies it and some commands print one byte at a time.
+    if (this.#bufferedBytes > 16 * TAIL_BYTES) this.#trim();
+  }
+
+  /** The last `TAIL_CHARACTERS`, without secrets and stack traces. */
+  redacted(secrets: SecretFinder): { readonly text: string; readonly secretCount: number } {
+    const rawTail = dropPartialPrivateKey(this.#trim().toString("latin1"), this.#streamBytes);
+    const { secretCount, text } = secrets.redact(rawTail, "latin1");
+    const tail = text.replaceAll(GO_STACKS, "[stack traces left out]\n");
+
+    return { text: decodeTail(Buffer.from(tail, "latin1")), secretCount };
+  }
+
+  #trim(): Buffer {
+    const tail = Buffer.concat(this.#chunks).subarray(-TAIL_BYTES);
+    this.#chunks = [tail];
+    this.#bufferedBytes = tail.length;
+    return tail;
+  }
 }
 
 /** Drops the rest of a private key whose BEGIN line is no longer in the buffer, since redaction would miss it. */

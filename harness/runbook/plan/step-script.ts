@@ -55,7 +55,7 @@ export function printOutputScriptOf({ shells }: PlannedCommand): string {
 /** A command that fails unless the variable is set. */
 function guardFor(variable: string): string {
   const message = `$${variable} is not set, but the plan lists it under "variables".`;
-  return `[ -n "\${${variable}+x}" ] || { echo '${message}'; echo ${UNSET_VARIABLE_MARKER}; (exit 127); }`;
+  return `[ -n "\${${variable}+x}" ] || { echo '${message}' >&2; echo ${UNSET_VARIABLE_MARKER}; (exit 127); }`;
 }
 
 /** A script beside the plan is not on the machine, so the command brings its text. */

@@ -10,6 +10,8 @@ __drillbook_open_pipes() {
 # The nested shell opens the pipes itself. With inherited descriptors, ssh would make ours non-blocking too.
 __drillbook_attach() {
   exec <"$__drillbook_pipes/in" >"$__drillbook_pipes/out" 2>&1 240>&- 241>&-
+  # A run that hides output has a pipe for stderr (machine-shells.ts).
+  if [[ -n ${__drillbook_stderr-} ]]; then exec 2>"$__drillbook_stderr"; fi
 }
 
 # Sends a command, prints its output and returns its exit code, which follows EXIT_MARKER of step-script.ts.

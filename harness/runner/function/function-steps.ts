@@ -67,7 +67,9 @@ export class StepReporter {
     const key = ++this.#lastKey;
     const log = (entry: LogEntry): void => {
       if (entry.kind === "cmd") send({ kind: "begin", key, start: { ...start, executed: { text: entry.cmd } } });
-      if (entry.kind === "stdout" || entry.kind === "stderr") send({ kind: "output", key, chunk: entry.data });
+      if (entry.kind === "stdout" || entry.kind === "stderr") {
+        send({ kind: "output", key, chunk: entry.data, stream: entry.kind });
+      }
       if (entry.kind === "end") send({ kind: "end", key, exitCode: entry.exitCode ?? 255 });
     };
 
@@ -101,7 +103,7 @@ export class StepReporter {
     const text = error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);
 
     send({ kind: "begin", key, start: { ...step, ...this.#locationOf(error) } });
-    send({ kind: "output", key, chunk: text });
+    send({ kind: "output", key, chunk: text, stream: "stderr" });
     return key;
   }
 

@@ -1,7 +1,7 @@
 /** What the supervisor does once a worker has ended. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { DrillError, fileHash, listOf, messageOf, PROGRAM, redact, runSecrets } from "../../core/index.ts";
+import { DrillError, fileHash, listOf, messageOf, PROGRAM, redact } from "../../core/index.ts";
 import {
   appendToLedger,
   compressLedger,
@@ -10,10 +10,11 @@ import {
   type RunErrorEntry,
   type RunFilter,
 } from "../../ledger/index.ts";
-import { cleanRun, findResidue, markKept, redactLogs, unregisterRun } from "../../sandbox/machine/index.ts";
+import { cleanRun, findResidue, markKept, unregisterRun } from "../../sandbox/machine/index.ts";
 import type { Events } from "../events.ts";
 import type { WorkerRequest } from "../request.ts";
-import { EVIDENCE_FOLDER, LEDGER_FILE, WORKER_LOG_FILE, writeAtomically } from "../results/run-folder.ts";
+import { publishEvidence } from "../results/publish-evidence.ts";
+import { LEDGER_FILE, WORKER_LOG_FILE, writeAtomically } from "../results/run-folder.ts";
 import type { JudgedRun } from "../results/stored-run.ts";
 import type { WorkerProcess } from "./worker-process.ts";
 
@@ -44,8 +45,9 @@ export async function finishRun(run: EndedRun): Promise<FinishedRun> {
   const problems = failed === undefined ? [] : [failed.message];
 
   const crash = describeCrash(worker);
+  // The cleanup removes the unredacted logs.
+  await saveEvidence(run, problems);
   if (crash !== null) await cleanUpAfterCrash(run, crash, problems);
-  await filterEvidence(run, problems);
   const residue = await auditResidue(run, problems);
 
   const ledgerFile = join(runDir, LEDGER_FILE);
@@ -97,13 +99,13 @@ async function cleanUpAfterCrash({ events, filter, runId }: EndedRun, crash: Cra
   events.info(`${crash.message}. Leftovers removed: ${filter.text(removed.join(", ")) || "none"}.`);
 }
 
-async function filterEvidence({ filter, runDir, worker }: EndedRun, problems: string[]): Promise<void> {
-  // Only now are all secrets known. The services of a kept cluster still write to their logs.
-  if (!worker.received.kept) {
-    await tryOrRecord(problems, () => redactLogs(join(runDir, EVIDENCE_FOLDER), runSecrets));
-  }
+async function saveEvidence(run: EndedRun, problems: string[]): Promise<void> {
+  const { filter, runDir, worker } = run;
+  await tryOrRecord(problems, () => publishEvidence(run, filter));
 
-  const output = filter.text(worker.output.text());
+  // The user's checks run in the worker, and may print what they have read.
+  const tail = worker.received.began?.hidesOutput ? worker.stderr : worker.output;
+  const output = filter.text(tail.text());
   if (output !== "") await tryOrRecord(problems, () => writeAtomically(join(runDir, WORKER_LOG_FILE), output));
 }
 

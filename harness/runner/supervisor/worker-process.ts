@@ -25,6 +25,8 @@ export class WorkerProcess implements Disposable {
   readonly finished: Promise<void>;
   /** The end of the child process's stdout and stderr, which is normally empty. */
   readonly output: OutputTail = new OutputTail(OUTPUT_LIMIT_BYTES);
+  /** The end of its stderr alone. */
+  readonly stderr: OutputTail = new OutputTail(OUTPUT_LIMIT_BYTES);
   /** The secrets that this run has found. `runSecrets` also has those of other runs. */
   readonly secrets: KnownSecrets = new KnownSecrets();
   /** Why `kill` was called on the child process, or null if it was not. */
@@ -43,6 +45,7 @@ export class WorkerProcess implements Disposable {
     });
     this.child = child;
     for (const stream of [child.stdout, child.stderr]) stream?.on("data", this.output.write);
+    child.stderr?.on("data", this.stderr.write);
 
     this.finished = new Promise((resolve) => {
       child.on("message", (message: MessageFromWorker) => {

@@ -78,7 +78,7 @@ export type MessageFromWorker =
   /** The requested folder defines several drills, and the request names none of them. Nothing has started. */
   | { readonly kind: "cases"; readonly drillIds: readonly string[] }
   /** The ledger is open. `baseInstantNs` is the value of `process.hrtime` at the start of the run. */
-  | { readonly kind: "began"; readonly baseInstantNs: string }
+  | { readonly kind: "began"; readonly baseInstantNs: string; readonly hidesOutput?: boolean }
   /** Values that the run has found to be secret. The supervisor cleans the logs of them, also after a crash. */
   | { readonly kind: "secrets"; readonly values: readonly string[] }
   | { readonly kind: "entry"; readonly entry: ProgressEntry }

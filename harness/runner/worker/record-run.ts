@@ -20,6 +20,7 @@ import {
   type LedgerHeader,
   type RoleEntry,
   type RunFilter,
+  type SecretSource,
 } from "../../ledger/index.ts";
 import { privateEvidenceDirOf, SUBSTRATES, workDirOf } from "../../sandbox/machine/index.ts";
 import type { StartedStep } from "../../runbook/index.ts";
@@ -31,7 +32,7 @@ import type { PreparedRun } from "./prepare-run.ts";
 import type { MessageFromWorker, StartPayload } from "./messages.ts";
 import { isAlwaysForwarded } from "../progress-entry.ts";
 import type { WorkerRequest } from "../request.ts";
-import { EVIDENCE_FOLDER, LEDGER_FILE } from "../results/run-folder.ts";
+import { LEDGER_FILE } from "../results/run-folder.ts";
 
 /** How often free disk space is checked. Writes can use up the reserve (MIN_FREE_MB in disks.ts) in about 1 s. */
 const DISK_CHECK_INTERVAL_MS = 1_000;
@@ -42,6 +43,8 @@ type OpenLedger = ReturnType<typeof openLedger> & Disposable;
 interface WorkerContext {
   readonly request: WorkerRequest;
   readonly filter: RunFilter;
+  /** Empty unless the steps' output is left out because of them. */
+  readonly secretSources: readonly SecretSource[];
   readonly signal: AbortSignal;
   readonly send: (message: MessageFromWorker) => Promise<void>;
   readonly abortOnUncaughtError: (recordFailure: (message: string) => void) => void;
@@ -50,7 +53,7 @@ interface WorkerContext {
 }
 
 export async function recordRun(prepared: PreparedRun, payload: StartPayload, worker: WorkerContext): Promise<void> {
-  const { filter, request, send, signal } = worker;
+  const { filter, request, secretSources, send, signal } = worker;
   const { earlierAttempts, engine, runDir, runId, seed } = request;
   const { image, load, origin, programs } = payload;
   const { runbook, runbookKind } = prepared;
@@ -63,8 +66,8 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   const substrate = SUBSTRATES[request.substrate];
   const environment = environmentRecord(payload, substrate.describeHost());
 
-  // The members' logs and the steps' output may quote the backup.
-  const evidenceDir = filter.hidesData ? privateEvidenceDirOf(runId) : join(runDir, EVIDENCE_FOLDER);
+  const hidesOutput = secretSources.length > 0;
+  const evidenceDir = privateEvidenceDirOf(runId);
   mkdirSync(evidenceDir, { recursive: true });
 
   const startedAt = new Date().toISOString();
@@ -78,6 +81,8 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
     signal,
     workDir: workDirOf(runId),
     evidenceDir,
+    runDir,
+    hidesOutput,
     hostNames,
   };
 
@@ -95,10 +100,11 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
     ...(backup && { backup }),
     ...(earlierAttempts && { earlierAttempts }),
     ...(origin && { origin }),
+    ...(hidesOutput && { secretSources }),
   };
   using ledger = openFilteredLedger(filter, join(runDir, LEDGER_FILE), fullHeader);
-  await send({ kind: "began", baseInstantNs: String(baseInstantNs) });
-  using _naming = trackHostNames(ledger, filter.header(header), hostNames);
+  await send({ kind: "began", baseInstantNs: String(baseInstantNs), hidesOutput });
+  using _naming = trackHostNames(ledger, filter.header(fullHeader), hostNames);
   using _forwarding = forwardProgress(ledger, header, worker);
   using _services = watchServices(ledger, storeOf(drill.platform).name, (services) => {
     void send({ kind: "entry", entry: { kind: "services", ...services } });

@@ -26,6 +26,8 @@ import { prepareRun, type PreparedRun } from "./prepare-run.ts";
 import type { MessageFromWorker, MessageOf, MessageToWorker, StartPayload } from "./messages.ts";
 import { skipUnlessCapable } from "../load/needs.ts";
 import { recordRun } from "./record-run.ts";
+import { secretSourcesOf } from "./secret-sources.ts";
+import { publishEvidence } from "../results/publish-evidence.ts";
 import type { WorkerRequest } from "../request.ts";
 import { NeedsContainersError } from "../supervisor/skipped-run.ts";
 
@@ -84,10 +86,9 @@ async function runWorker(): Promise<never> {
     await send(readyMessageOf(prepared));
 
     const payload = await Promise.race([startMessage, rejectOnAbort(stopController.signal)]);
-    await runAndReportFailure(prepared, payload);
-
-    // The supervisor normally takes the run off the list that `clean` reads. If it is gone, do that here.
-    if (!process.connected) await unregisterRun(request.runId);
+    const filter = openFilter(prepared, payload);
+    await runAndReportFailure(prepared, payload, filter);
+    if (!process.connected) await finishWithoutSupervisor(filter);
   } catch (error) {
     if (error instanceof MultipleCasesError) {
       await send({ kind: "cases", drillIds: error.drillIds });
@@ -135,14 +136,17 @@ function readyMessageOf({ drill, load, runbook, runbookKind }: PreparedRun): Mes
   };
 }
 
-async function runAndReportFailure(prepared: PreparedRun, payload: StartPayload): Promise<void> {
-  const filter = openFilter(prepared, payload);
+async function runAndReportFailure(prepared: PreparedRun, payload: StartPayload, filter: RunFilter): Promise<void> {
   const { signal } = stopController;
 
   try {
+    // With `--data`, the filter leaves out even more.
+    const secretSources = request.showData || filter.hidesData ? [] : secretSourcesOf(prepared);
+
     await recordRun(prepared, payload, {
       request,
       filter,
+      secretSources,
       signal,
       send,
       abortOnUncaughtError,
@@ -152,6 +156,16 @@ async function runAndReportFailure(prepared: PreparedRun, payload: StartPayload)
   } catch (error) {
     const { code, message } = errorPayload(error);
     await send({ kind: "failed", code, message: filter.text(message) });
+  }
+}
+
+/** The supervisor normally copies the logs to the report, and takes the run off the list that `clean` reads. */
+async function finishWithoutSupervisor(filter: RunFilter): Promise<void> {
+  try {
+    // The report of a kept cluster is finished. What its services have logged since may quote what the user has typed.
+    if (!request.keep) await publishEvidence(request, filter);
+  } finally {
+    await unregisterRun(request.runId);
   }
 }
 

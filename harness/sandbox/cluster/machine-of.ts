@@ -8,9 +8,13 @@ import { commandLineOn, createShell, startCommand, type ShellCall } from "./shel
 const DEFAULT_TIMEOUT = "2m";
 
 /** The machine that this driver controls. Its commands end when the run is aborted. */
-export function machineOf(driver: MachineDriver, { signal }: Pick<RunContext, "signal">, peerUrl = ""): Machine {
+export function machineOf(
+  driver: MachineDriver,
+  { hidesOutput, signal }: Pick<RunContext, "hidesOutput" | "signal">,
+  peerUrl = "",
+): Machine {
   const run: Machine["run"] = async (script, { timeout = DEFAULT_TIMEOUT } = {}) =>
-    runOn(driver, script, { signal, timeoutMs: millisecondsOf(timeout) }, ownToolsVariables(driver));
+    runOn(driver, script, { hidesOutput, signal, timeoutMs: millisecondsOf(timeout) }, ownToolsVariables(driver));
 
   return {
     name: driver.name,

@@ -1,6 +1,13 @@
 import { DrillError } from "../../core/index.ts";
 import type { MachineDriver } from "./substrate.ts";
 
+interface Limits {
+  readonly signal: AbortSignal;
+  readonly timeoutMs: number;
+  /** Leaves stdout out of the error. */
+  readonly hidesOutput?: boolean | undefined;
+}
+
 /**
  * Runs a command in a new shell.
  * @returns its standard output.
@@ -9,7 +16,7 @@ import type { MachineDriver } from "./substrate.ts";
 export async function runOn(
   machine: Pick<MachineDriver, "name" | "openSession">,
   command: string,
-  { signal, timeoutMs }: { readonly signal: AbortSignal; readonly timeoutMs: number },
+  { hidesOutput, signal, timeoutMs }: Limits,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   const stdout: Uint8Array[] = [];
@@ -25,7 +32,8 @@ export async function runOn(
 
   const failure = status === "ran" ? `exited with ${exitCode}` : status;
   const firstLine = command.replace(/\n[^]*/, " ...");
-  const output = `${textOf(stdout).trimEnd()}\n${textOf(stderr)}`.trim();
+  const shownStdout = hidesOutput ? "" : textOf(stdout).trimEnd();
+  const output = `${shownStdout}\n${textOf(stderr)}`.trim();
   throw new DrillError("environment", "shell", `\`${firstLine}\` on ${machine.name} ${failure}: ${output}`);
 }
 

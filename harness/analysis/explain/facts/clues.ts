@@ -263,7 +263,7 @@ function* clusterClues(run: FailedRun, member: MemberFacts): Iterable<Clue> {
   const membership = clusterChanges(run, "member").findLast(({ name }) => name === peerUrl);
   if (membership !== undefined && fitInOnePoll(membership.steps)) {
     const terms = membership.change === "removed" ? ["removed"] : [];
-    const steps = narrowByOutput(run, membership.steps, new RegExp(`Member +\\w+ ${membership.change}`));
+    const steps = narrowByOutput(run, membership.steps, `member-${membership.change}`);
     yield { ...usual, terms, steps, action: `${membership.change} the member at ${peerUrl}` };
   }
 

@@ -1,6 +1,12 @@
 /** What the cluster looked like, and which steps changed it. */
 import { lineOf, recoveryEndMs, stepsAt } from "../../changes/index.ts";
-import { entriesOf, type EntryOf, type ListedMember, type StepEntry } from "../../../ledger/index.ts";
+import {
+  entriesOf,
+  type Confirmation,
+  type EntryOf,
+  type ListedMember,
+  type StepEntry,
+} from "../../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import {
   failingMembers,
@@ -10,15 +16,15 @@ import {
   type MemberFacts,
   type StartedMember,
 } from "./members.ts";
-import { stepsThatPrinted } from "./steps.ts";
+import { stepsThatConfirmed } from "./steps.ts";
 
 /** Several quick steps fit between two polls. If etcdctl has confirmed the change in some, it was those. */
 export function narrowByOutput(
   run: FailedRun,
   steps: readonly StepEntry[],
-  confirmation: RegExp,
+  ...confirmations: readonly Confirmation[]
 ): readonly StepEntry[] {
-  const locations = new Set(stepsThatPrinted(run, confirmation).map(lineOf));
+  const locations = new Set(stepsThatConfirmed(run, ...confirmations).map(lineOf));
 
   const confirmed = steps.filter((step) => locations.has(lineOf(step)));
   return confirmed.length > 0 ? confirmed : steps;
@@ -48,7 +54,7 @@ export function stepsThatAdded(run: FailedRun, { memberId }: ListedMember): read
   if (lastWithout === undefined || firstWith === undefined) return [];
 
   const steps = stepsAt(run.ledger, { sinceMs: lastWithout.sentAtMs, atMs: firstWith.atMs });
-  return narrowByOutput(run, steps, /Member +\w+ added/);
+  return narrowByOutput(run, steps, "member-added");
 }
 
 export function probesInRecovery(run: FailedRun): readonly EntryOf<"cluster-probe">[] {

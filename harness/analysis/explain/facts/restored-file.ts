@@ -1,13 +1,10 @@
 /** Which file a restore has read, and where that file came from. */
 import { digestAfter, fileChanges, type FileChange } from "../../changes/index.ts";
-import type { Ledger, StepEntry } from "../../../ledger/index.ts";
-
-/** From the log of etcdutl/snapshot/v3_snapshot.go. Ansible escapes the quotes. */
-const RESTORED_FILE = /"path\\?": ?\\?"([^"\\]+)/g;
+import { restoredPathOf, type Ledger, type StepEntry } from "../../../ledger/index.ts";
 
 /** The last change of the file that the step restored, or tried to. Undefined if its output does not name one. */
 export function restoredFileOf(ledger: Ledger, step: StepEntry): FileChange | undefined {
-  const path = [...step.outputTail.matchAll(RESTORED_FILE)].at(-1)?.[1];
+  const path = restoredPathOf(step);
   const changes = fileChanges(ledger).filter(
     (change) => change.path === path && change.atMs <= step.atMs && digestAfter(change) !== undefined,
   );

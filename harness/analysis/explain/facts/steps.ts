@@ -10,7 +10,13 @@ import {
   type MemberState,
 } from "../../changes/index.ts";
 import { tryOr } from "../../../core/index.ts";
-import { entriesOf, hasExitedWithError, type StepEntry } from "../../../ledger/index.ts";
+import {
+  confirmationsOf,
+  entriesOf,
+  type Confirmation,
+  hasExitedWithError,
+  type StepEntry,
+} from "../../../ledger/index.ts";
 import type { FailedRun } from "../diagnosis.ts";
 import { shorten } from "./member-problems.ts";
 
@@ -80,9 +86,9 @@ export function ignoredFailures({ failedStep, ledger }: FailedRun): readonly Ste
 }
 
 /** The steps of the recovery in which a program has confirmed something. */
-export function stepsThatPrinted({ ledger }: FailedRun, confirmation: RegExp): readonly StepEntry[] {
+export function stepsThatConfirmed({ ledger }: FailedRun, ...wanted: readonly Confirmation[]): readonly StepEntry[] {
   return entriesOf(ledger, "step").filter(
-    ({ outputTail, part }) => part === "recovery" && confirmation.test(outputTail),
+    (step) => step.part === "recovery" && confirmationsOf(step).some((name) => wanted.includes(name)),
   );
 }
 

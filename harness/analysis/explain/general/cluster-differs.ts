@@ -33,7 +33,7 @@ function memberMissing(run: FailedRun): Diagnosis | undefined {
   return {
     summary: `${run.program} no longer has a member on ${listHosts(run.ledger, removed)}.`,
     background: finding,
-    steps: founders.length > 0 ? founders : narrowByOutput(run, stepsOf(removals), /Member +\w+ removed/),
+    steps: founders.length > 0 ? founders : narrowByOutput(run, stepsOf(removals), "member-removed"),
     action: `permanently removed ${listHosts(run.ledger, removed)} from the cluster.`,
     checkId: "membership-as-promised",
   };
@@ -53,9 +53,6 @@ function goneAtRestart(run: FailedRun): Diagnosis | undefined {
     action: "did not keep the data in place for the next start.",
   };
 }
-
-/** etcdctl prints the number of deleted keys, and names what it has changed of the authentication. */
-const CONFIRMATION = /^(?:[1-9]\d*|Authentication \w+|(?:User|Role) \S+ (?:deleted|updated))$/m;
 
 function contentsChanged(run: FailedRun): Diagnosis | undefined {
   const finding = run.summaryOf("acknowledged-writes-kept");
@@ -89,7 +86,7 @@ function contentsChanged(run: FailedRun): Diagnosis | undefined {
   return {
     summary: `The runbook deleted or changed data in ${run.program}.`,
     background: finding,
-    steps: narrowByOutput(run, stepsOf(changes), CONFIRMATION),
+    steps: narrowByOutput(run, stepsOf(changes), "keys-deleted", "auth-changed"),
     action: `${listOf(actions)}.`,
   };
 }

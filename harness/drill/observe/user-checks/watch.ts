@@ -1,5 +1,6 @@
 /** Runs the user's own checks before the fault, after the recovery, and after the restart. */
 import { inspect } from "node:util";
+import { ProcessOutput } from "zx/core";
 import { hasFeature, machineOf } from "../../../sandbox/cluster/index.ts";
 import {
   DrillError,
@@ -85,7 +86,7 @@ async function tryCheck(
       workstation: machineOf(cluster.workstation, run),
       members: members.map(({ machine, peerUrl }) => machineOf(machine, run, peerUrl)),
     };
-    const attempt = tryFunction(() => check(context));
+    const attempt = tryFunction(() => check(context), run);
     const hasFinished = await finishesWithin(run.clock, attempt, timeoutMs);
     return hasFinished ? attempt : timedOut(timeoutMs);
   }
@@ -102,12 +103,14 @@ async function tryCheck(
   return HOLDS;
 }
 
-async function tryFunction(check: () => unknown): Promise<UserCheckTry> {
+async function tryFunction(check: () => unknown, { hidesOutput }: ObserverContext["run"]): Promise<UserCheckTry> {
   try {
     const value = await check();
     return saysNo(value) ? { holds: false, detail: shorten(`it returned ${inspect(value)}`) } : HOLDS;
   } catch (error) {
-    return { holds: false, detail: shorten(messageOf(error)) };
+    // zx's message quotes stdout if stderr is empty.
+    const isPrivate = hidesOutput && error instanceof ProcessOutput;
+    return { holds: false, detail: shorten(isPrivate ? `exit ${error.exitCode} ${error.stderr}` : messageOf(error)) };
   }
 }
 
@@ -122,7 +125,8 @@ async function tryCommand(
   if (shell === null) return { holds: null, detail: `${host} is powered off` };
 
   // In a subshell, `exit` ends the command and not the session. Without it, bash 5.2 runs the ERR trap for `( ! a | b )`.
-  const subshell = `(\n${command}\nexit $?\n)`;
+  const dropStdout = run.hidesOutput ? "exec >/dev/null; " : "";
+  const subshell = `(${dropStdout}\n${command}\nexit $?\n)`;
   const tail = new OutputTail(4 * MAX_DETAIL_CHARS);
   const { exitCode } = await shell.run(subshell, { timeoutMs, signal: run.signal, output: tail.write });
   if (exitCode === null) return timedOut(timeoutMs);

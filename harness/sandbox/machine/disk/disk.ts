@@ -69,6 +69,8 @@ export interface FileStats {
 }
 
 export interface Pipe extends AsyncDisposable {
+  /** Open for reading and writing. */
+  readonly fd: number;
   write(text: string): Promise<unknown>;
 }
 

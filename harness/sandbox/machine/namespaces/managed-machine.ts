@@ -18,7 +18,7 @@ import { moveBetween, moveContentsBetween, openDisk } from "../disk/open-disk.ts
 import { folderRoot, processRoot, type Root } from "../disk/resolve.ts";
 import { sendSignal, waitUntilSuspended } from "../process/labelled-processes.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
-import { redactLogs, readLogFrom, serviceLogPath } from "../process/process-log.ts";
+import { readLogFrom, serviceLogPath } from "../process/process-log.ts";
 import { shellDriver, writeVariables } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import { Shutdowns } from "../shutdowns.ts";
@@ -176,7 +176,6 @@ export class ManagedMachine implements AsyncDisposable {
 
     await this.#switchOff("harness");
     await this.#mounts.disposeAsync();
-    await redactLogs(join(this.#shared.run.evidenceDir, "nodes", this.#options.name), runSecrets);
     await this.#removeFolder();
   }
 

@@ -34,7 +34,7 @@ export function workDirOf(runId: string): string {
   return join(runStateFolder(runId), "work");
 }
 
-/** Takes the place of the report's evidence folder if that must not be kept. It is removed with the run's state. */
+/** Holds the run's unredacted logs, and its steps' output. It is removed with the run's state. */
 export function privateEvidenceDirOf(runId: string): string {
   return join(runStateFolder(runId), "evidence");
 }

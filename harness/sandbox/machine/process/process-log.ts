@@ -1,7 +1,7 @@
 /** Records a node's processes in the ledger and stores their logs. */
 import { closeSync, createReadStream, mkdirSync, openSync, writeSync } from "node:fs";
-import { open, readdir, rename, rm, stat } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { mkdir, open, readdir, stat } from "node:fs/promises";
+import { dirname, join, relative } from "node:path";
 import {
   codeOf,
   DrillError,
@@ -91,48 +91,32 @@ export async function readLogFrom(file: string, fromByte: number): Promise<Uint8
   }
 }
 
-/** Redacts secrets in the logs under `dir`. Call after their writers have exited. Throws if a secret remains. */
-export async function redactLogs(dir: string, secretFinder: SecretFinder): Promise<void> {
-  const entries = await readdir(dir, { withFileTypes: true, recursive: true }).catch((error: unknown) => {
+/**
+ * Copies the files below `sourceDir` without their secrets. No unredacted byte is ever written below `targetDir`.
+ * @throws DrillError `environment` if a file cannot be copied.
+ */
+export async function copyRedacted(sourceDir: string, targetDir: string, secretFinder: SecretFinder): Promise<void> {
+  const entries = await readdir(sourceDir, { withFileTypes: true, recursive: true }).catch((error: unknown) => {
     if (codeOf(error) === "ENOENT") return [];
     throw error;
   });
 
   for (const file of entries.filter((entry) => entry.isFile())) {
-    await redactFile(join(file.parentPath, file.name), secretFinder);
-  }
-}
+    const source = join(file.parentPath, file.name);
+    const target = join(targetDir, relative(sourceDir, source));
 
-async function redactFile(file: string, secretFinder: SecretFinder): Promise<void> {
-  // Scan before copying, because most logs have no secret and a full disk has no room for a copy.
-  let secretCount = 0;
-  await streamRedacted(file, secretFinder, async (_bytes, redactionCount) => {
-    secretCount = redactionCount;
-  });
-  if (secretCount === 0) return;
-
-  const tempFile = `${file}.${process.pid}.part`;
-  try {
-    await using output = await open(tempFile, "wx", 0o600);
-    await streamRedacted(file, secretFinder, async (bytes) => {
-      await output.write(bytes);
+    await copyFileRedacted(source, target, secretFinder).catch((cause: unknown) => {
+      throw new DrillError("environment", "save logs", `${target} cannot be written: ${messageOf(cause)}`, { cause });
     });
-    await rename(tempFile, file);
-  } catch (error) {
-    await rm(tempFile, { force: true });
-    const message = `the log ${file} holds what looks like a secret and cannot be cleaned: ${messageOf(error)}. Remove it by hand.`;
-    throw new DrillError("environment", "clean logs", message, { cause: error });
   }
 }
 
-async function streamRedacted(
-  file: string,
-  secretFinder: SecretFinder,
-  onChunk: (bytes: Buffer, redactionCount: number) => Promise<void>,
-): Promise<void> {
-  const stream = streamRedactor(secretFinder);
-  for await (const chunk of createReadStream(file)) {
-    await onChunk(stream.write(chunk as Buffer), stream.redactionCount());
-  }
-  await onChunk(stream.end(), stream.redactionCount());
+async function copyFileRedacted(source: string, target: string, secretFinder: SecretFinder): Promise<void> {
+  const { mode } = await stat(source);
+  await mkdir(dirname(target), { recursive: true });
+  await using output = await open(target, "w", mode);
+
+  const redactor = streamRedactor(secretFinder);
+  for await (const chunk of createReadStream(source)) await output.appendFile(redactor.write(chunk as Buffer));
+  await output.appendFile(redactor.end());
 }

@@ -16,7 +16,7 @@ export const authLeftOff: Mistake = {
 
     return {
       summary: "etcd's authentication is left off.",
-      steps: narrowByOutput(run, lastSwitch.steps, /Authentication Disabled/),
+      steps: narrowByOutput(run, lastSwitch.steps, "auth-disabled"),
       action: "disabled authentication, and no step enabled it again.",
       fix: "at the end, run etcdctl auth enable.",
     };

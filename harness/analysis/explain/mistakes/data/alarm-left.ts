@@ -5,17 +5,13 @@ import type { Diagnosis, FailedRun } from "../../diagnosis.ts";
 import { hasStartedEmpty, narrowByOutput, probesInRecovery } from "../../facts/cluster.ts";
 import { membersOf, startedMembers, stepsThatStarted, type MemberFacts } from "../../facts/members.ts";
 import { FULL_SHARE, isFull, QUOTA_SETTING, quotaBytesOf } from "../../facts/quota.ts";
-import { stepsThatPrinted } from "../../facts/steps.ts";
+import { stepsThatConfirmed } from "../../facts/steps.ts";
 import { summaryOfState } from "../../failure-states/index.ts";
 import type { Mistake } from "../mistake.ts";
 import { notReloaded } from "../services/not-reloaded.ts";
 import { quotaLowered } from "../settings/quota-lowered.ts";
 import { settingIgnored } from "../settings/setting-ignored.ts";
 import { QUOTA } from "../sources.ts";
-
-/** etcdctl's confirmations. */
-const COMPACTED = /compacted revision/;
-const DEFRAGMENTED = /Finished defragmenting/;
 
 const DISARM = "etcdctl alarm disarm";
 
@@ -127,14 +123,14 @@ function roomMadeOn(run: FailedRun, members: readonly MemberFacts[]): Room | und
   if (shrunk.length === 0) return undefined;
 
   const suspects = shrunk.flatMap((member) => stepsThatShrank(run, member));
-  const steps = narrowByOutput(run, suspects, DEFRAGMENTED);
+  const steps = narrowByOutput(run, suspects, "defragmented");
   return { members: shrunk, steps, action: "freed space", remedyForAll: "run etcdctl defrag --cluster" };
 }
 
 /** A database shrinks only if a defragmentation follows a compaction. */
 function blameHalfDoneWork(run: FailedRun, full: readonly MemberFacts[]): Omit<Diagnosis, "summary"> {
-  const compaction = stepsThatPrinted(run, COMPACTED).at(-1);
-  const defragmentation = stepsThatPrinted(run, DEFRAGMENTED).at(-1);
+  const compaction = stepsThatConfirmed(run, "compacted").at(-1);
+  const defragmentation = stepsThatConfirmed(run, "defragmented").at(-1);
   const stillFull = `the database still fills its quota on ${listHosts(run.ledger, full)}`;
 
   if (compaction === undefined) {

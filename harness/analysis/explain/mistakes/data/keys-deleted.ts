@@ -30,7 +30,7 @@ export const keysDeleted: Mistake = {
     return {
       summary: `The runbook deleted keys in ${run.program} that must survive.`,
       // `del` prints the number of keys.
-      steps: narrowByOutput(run, largest.steps, /^[1-9]\d*$/m),
+      steps: narrowByOutput(run, largest.steps, "keys-deleted"),
       action: `deleted ${plural(largest.count, "key")}.`,
       fix: "delete only keys that nobody needs. If nobody needs these, add `promises: { deletes: [PREFIX] }` to the plan.",
     };

@@ -32,7 +32,7 @@ export const wrongMemberRemoved: Mistake = {
 
     return {
       summary: `${run.program} has lost the healthy member ${listHosts(run.ledger, removed)} instead of the failed member ${listHosts(run.ledger, broken)}.`,
-      steps: narrowByOutput(run, stepsOf(removed.map(({ peerUrl }) => lastChangeOf(peerUrl))), /Member +\w+ removed/),
+      steps: narrowByOutput(run, stepsOf(removed.map(({ peerUrl }) => lastChangeOf(peerUrl))), "member-removed"),
       action: `removed ${listHosts(run.ledger, removed)}.`,
       fix: `run etcdctl member remove with the ID of ${listHosts(run.ledger, broken)} instead.`,
     };

@@ -1,9 +1,9 @@
-import { hostName } from "../../../../ledger/index.ts";
+import { entriesOf, hostName } from "../../../../ledger/index.ts";
 import { areEffectsKnown, restoreFolderIn } from "../commands.ts";
 import type { Mistake } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
 import { membersOf, membersStillServing } from "../../facts/members.ts";
-import { lastWordsOf, stepsThatPrinted } from "../../facts/steps.ts";
+import { lastWordsOf } from "../../facts/steps.ts";
 import { restoresIntoLiveCluster } from "./restored-into-live-cluster.ts";
 
 /** From etcdutl/snapshot/v3_snapshot.go. Ansible escapes the quotes. */
@@ -33,7 +33,9 @@ export const restoreIntoLiveFolder: Mistake = {
   },
 
   find(run) {
-    const step = stepsThatPrinted(run, REFUSAL).at(-1);
+    const step = entriesOf(run.ledger, "step").findLast(
+      ({ outputTail, part }) => part === "recovery" && REFUSAL.test(outputTail),
+    );
     const folder = REFUSAL.exec(step?.outputTail ?? "")?.[1];
     if (step === undefined || membersOf(run).every(({ restore }) => restore !== undefined)) return undefined;
 

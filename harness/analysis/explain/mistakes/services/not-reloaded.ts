@@ -12,12 +12,9 @@ import { entriesOf, listHosts } from "../../../../ledger/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { startedMembers, stepsThatStarted, type StartedMember } from "../../facts/members.ts";
 import { editsOf } from "../../facts/settings.ts";
-import { stepsThatPrinted } from "../../facts/steps.ts";
+import { stepsThatConfirmed } from "../../facts/steps.ts";
 import type { Mistake } from "../mistake.ts";
 import { SYSTEMCTL } from "../sources.ts";
-
-/** systemctl's warning (src/systemctl/systemctl-util.c). */
-const STALE_UNIT = /changed on disk/;
 
 export const notReloaded: Mistake = {
   id: "not-reloaded",
@@ -49,7 +46,7 @@ function unloadedEditOf(run: FailedRun, member: StartedMember): FileChange | und
   });
   if (edit === undefined || removalOf(run, { ...edit, atMs: start.startedAtMs })) return undefined;
 
-  const warnings = stepsThatPrinted(run, STALE_UNIT);
+  const warnings = stepsThatConfirmed(run, "unit-stale");
   if (stepsThatStarted(run, start).some((step) => warnings.includes(step))) return edit;
   if (hasReloaded(run, edit, start) !== false) return undefined;
 
