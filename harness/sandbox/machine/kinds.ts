@@ -7,7 +7,7 @@ import { HostError } from "./host-error.ts";
 import type { SubstrateOptions } from "./namespaces/create-substrate.ts";
 import { detectIsolation, type WorkerIsolation } from "./process/isolation.ts";
 import { isOnSystemPath } from "./process/paths.ts";
-import type { Substrate, SubstrateKind } from "./substrate.ts";
+import type { BaseImage, Substrate, SubstrateKind } from "./substrate.ts";
 
 /** What every machine needs besides the host's /usr. A container image brings its own. */
 export const SYSTEM_PROGRAMS: readonly string[] = ["sshd", "sudo", "dbus-daemon"];
@@ -30,6 +30,8 @@ export interface HostSetup {
   readonly imitatedImages?: readonly string[];
   /** The site's packages, with the versions that the machines get. */
   readonly packages?: readonly PackageRecord[];
+  /** The site's `baseImage`. Without it, machines in namespaces use the host's /usr. */
+  readonly baseImage?: BaseImage | undefined;
 }
 
 /** One way to run machines. The CLI calls `find`; the child process that runs the drill calls the other two. */
@@ -51,6 +53,8 @@ interface PrepareOptions {
   readonly images?: readonly string[];
   /** The Debian packages that the machines must have. Default: none. */
   readonly packages?: readonly string[] | undefined;
+  /** The name of the image from which the machines boot, such as `debian:13`. Default: none. */
+  readonly baseImage?: string | undefined;
   readonly progress: (line: string) => void;
   readonly signal: AbortSignal;
 }

@@ -21,6 +21,23 @@ export interface Substrate extends AsyncDisposable {
   createWorkstation(options: MachineOptions): Promise<MachineDriver>;
   /** Lists processes that were started from a shell and are still running, also on the workstation. */
   leftRunning(): readonly ShellProcess[];
+  /**
+   * Shuts all machines down cleanly, and saves their disks and the SSH key in a new folder, from which later runs can
+   * boot (`savedDisks`). The machines cannot be used afterwards. Only for machines from a `baseImage`.
+   */
+  saveDisks(folder: string): Promise<void>;
+}
+
+/** The image from which a run's machines get their operating system. */
+export interface BaseImage {
+  /** As the site names it, such as `debian:13`. */
+  readonly name: string;
+  /** The SHA-256 that identifies the image after Drillbook has added what a machine needs. */
+  readonly id: string;
+  /** The folder of the host that holds the image's unpacked root. Nothing may change it. */
+  readonly folder: string;
+  /** The URLs of the image's own package repositories. */
+  readonly repositories: readonly string[];
 }
 
 /** A process that was started from a shell. `pid` is its id on the host. */

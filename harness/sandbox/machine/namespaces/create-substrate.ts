@@ -7,7 +7,7 @@ import type { Recorder } from "../../../ledger/index.ts";
 import { capabilitiesNotInNamespaces } from "../capabilities.ts";
 import { refuseCalls } from "../confinement/confinement.ts";
 import { removeTree } from "../process/paths.ts";
-import type { MachineOptions, Substrate } from "../substrate.ts";
+import type { BaseImage, MachineOptions, Substrate } from "../substrate.ts";
 import { bootMachine } from "./boot.ts";
 import { openRunCgroup } from "./group.ts";
 import { openMachines, type MachineBackend } from "./machines.ts";
@@ -19,6 +19,10 @@ export interface SubstrateOptions {
   readonly recorder: Recorder;
   /** Lets machines reach the host and its networks (capability `outside-network`). Default: false. */
   readonly allowOutside?: boolean | undefined;
+  /** The image from which all machines boot. Default: none, and they use the host's /usr. */
+  readonly baseImage?: BaseImage | undefined;
+  /** A folder that `saveDisks` wrote. Each machine boots from a copy of its disk there, but a replacement is blank. */
+  readonly savedDisks?: string | undefined;
 }
 
 /** Sets up what a run's machines need. Disposing stops them all and removes their work folder, but not the reports. */

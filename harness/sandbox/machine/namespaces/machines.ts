@@ -29,6 +29,7 @@ export interface Machines extends AsyncDisposable {
   createNode(options: NodeOptions): Promise<NodeDriver>;
   createWorkstation(options: MachineOptions): Promise<MachineDriver>;
   leftRunning(): readonly ShellProcess[];
+  saveDisks(folder: string): Promise<void>;
 }
 
 /** Prepares the SSH key and folders that a run's machines share. No machine is created yet. */
@@ -69,6 +70,9 @@ export async function openMachines({ group, recorder, run, host }: OpenMachinesO
     createNode: async (options) => (await createMachine(options)).driver,
     createWorkstation: async (options) => (await createMachine(options)).driver,
     leftRunning: () => managedMachines.flatMap((machine) => machine.leftRunning()),
+    saveDisks: async () => {
+      throw new DrillError("harness", "install", "disks cannot be saved yet");
+    },
     [Symbol.asyncDispose]: async () => {
       await using _mount = mount;
       isClosed = true;
