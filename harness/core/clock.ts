@@ -1,5 +1,6 @@
 /** All durations are milliseconds on one monotonic clock, because the wall clock can jump. */
 import parseMs from "ms";
+import { z } from "zod";
 
 export interface Clock {
   /** The zero point in `process.hrtime`, so that other threads can share the clock. Null for a fake clock. */
@@ -148,3 +149,8 @@ export async function waitUntil(
   }
   return true;
 }
+
+/** The schema of a duration such as `90s` or `5m`. */
+export const DURATION_SCHEMA: z.ZodType<Duration> = z
+  .string()
+  .regex(/^\d+(?:\.\d+)?(?:ms|s|m|h)$/, "expected a duration such as 90s or 5m.") as z.ZodType<Duration>;

@@ -1,5 +1,6 @@
 /** Utilities that all other folders use. This folder imports nothing else from the project. */
 export * from "./clock.ts";
+export * from "./code-options.ts";
 export * from "./diagnostic.ts";
 export * from "./digest.ts";
 export * from "./docs-path.ts";

@@ -2,7 +2,6 @@
 export {
   defaultPlanPath,
   download,
-  DURATION_SCHEMA,
   NotCachedError,
   outputNameOf,
   parsePlan,

@@ -1,6 +1,5 @@
 /** Asks how long a recovery may take, and how much it may lose. */
-import { badInput, millisecondsOf, parseDurationMs } from "../../core/index.ts";
-import { DURATION_SCHEMA } from "../../runbook/index.ts";
+import { badInput, DURATION_SCHEMA, millisecondsOf, parseDurationMs } from "../../core/index.ts";
 import type { Interview } from "./interview.ts";
 
 export interface Objectives {

@@ -8,13 +8,13 @@ import {
   workerNamesOf,
   type Platform,
 } from "../../sandbox/cluster/index.ts";
-import { badInput, millisecondsOf, parseInput, unknownName } from "../../core/index.ts";
+import { badInput, DURATION_SCHEMA, millisecondsOf, parseInput, unknownName } from "../../core/index.ts";
 import { fitFault, isFault, type Fault } from "../fault/index.ts";
 import { checkId, promisedService } from "../../ledger/index.ts";
 import { CAPABILITIES } from "../../sandbox/machine/index.ts";
 import type { Application } from "../observe/application/application.ts";
 import type { UserCheck } from "../observe/user-checks/user-check.ts";
-import { DURATION_SCHEMA, type CodeCall, type RunbookFunction } from "../../runbook/index.ts";
+import { type CodeCall, type RunbookFunction } from "../../runbook/index.ts";
 import { failedAndHealthy, noRoles } from "../../sandbox/store/index.ts";
 import type { Drill, DrillDefinition } from "./drill.ts";
 import { DEFAULT_SETTINGS } from "./settings.ts";

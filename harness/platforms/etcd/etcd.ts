@@ -8,6 +8,7 @@ import {
   type Site,
 } from "../../platform-api.ts";
 import { folderOfCaller, numberedNames } from "../shared.ts";
+import { platformBeforeInstall } from "./before-install.ts";
 import { defaultSite, type ClusterNames } from "./default-site.ts";
 import { clusterOf, readEtcdSite, type EtcdSite } from "./etcd-site.ts";
 import { LAYOUT } from "./layout.ts";
@@ -30,6 +31,8 @@ const MAX_BYTES_IN_DEFAULT_QUOTA = 1.7e9;
  */
 export function etcd(input: EtcdOptions = {}): Platform {
   const { site: ownSite, ...options } = parseEtcdOptions(input, folderOfCaller());
+  if (ownSite?.install !== undefined) return platformBeforeInstall(ownSite, options);
+
   const { flags = [], memberFlags = {} } = options;
   const flagsOf = (node: string): readonly string[] => [...flags, ...(memberFlags[node] ?? [])];
 

@@ -8,23 +8,18 @@ import {
   DrillError,
   messageOf,
   ownFolder,
+  DURATION_SCHEMA,
   parseDurationMs,
   didYouMean,
   parseYaml,
   readTextFile,
   YAML_BOOLEAN,
-  type Duration,
 } from "../../core/index.ts";
 import { httpGet } from "../../sandbox/programs/index.ts";
 import { describePatternProblem } from "./output-pattern.ts";
 
 /** Stands in a plan where the user must answer. */
 export const UNANSWERED = "?";
-
-/** The schema of a duration such as `90s` or `5m`. */
-export const DURATION_SCHEMA = z
-  .string()
-  .regex(/^\d+(?:\.\d+)?(?:ms|s|m|h)$/, "expected a duration such as 90s or 5m.") as z.ZodType<Duration>;
 
 const text = z.string().trim().min(1);
 // Node's timers overflow at 24.8 days and then fire at once.

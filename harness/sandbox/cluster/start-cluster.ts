@@ -1,10 +1,11 @@
 /** Turns a declared platform into a running cluster. */
-import { DrillError, formatMs, waitUntil } from "../../core/index.ts";
+import { DrillError, formatMs, waitUntil, type RunContext } from "../../core/index.ts";
 import { recorderOfSecondCluster, type Recorder } from "../../ledger/index.ts";
 import {
   initialMembersOf,
   kubernetesVersionIn,
   recordNode,
+  roleEnvironment,
   storeOf,
   STORES,
   type ClusterNode,
@@ -73,6 +74,36 @@ export async function startCluster(platform: Platform, options: ClusterStartOpti
     replace: created.replace,
     objectChanges: () => created.objectChanges?.() ?? [],
     leftRunning: () => created.leftRunning?.() ?? [],
+    [Symbol.asyncDispose]: async () => resources.disposeAsync(),
+  };
+}
+
+/** A site's hosts and the workstation, with nothing installed. It can serve as the cluster of a script or playbook. */
+export interface BlankMachines extends Pick<Cluster, "nodes" | "roleEnvironment" | "workstation">, AsyncDisposable {
+  readonly platform: Platform;
+  readonly run: RunContext;
+}
+
+/** Boots the machines on which a site's `install` runs. They get the site's users, names, variables and stubs. */
+export async function startBlankMachines(platform: Platform, options: ClusterStartOptions): Promise<BlankMachines> {
+  const { recorder, run } = options;
+  await using cleanup = new AsyncDisposableStack();
+
+  const groups = [firstGroupOf(platform, recorder)];
+  const request = { ...options, platform: withSite(platform), groups, cleanup, onStart: () => {} };
+  const created = await timeStartPart(request, "machines", async () => onMachines(request));
+  const { nodes, workstation } = created;
+  for (const node of nodes) recordNode(node, { run, recorder });
+
+  await timeStartPart(request, "setup", async () => request.platform.setup(setupContextOf(created, request)));
+
+  const resources = cleanup.move();
+  return {
+    nodes,
+    workstation,
+    platform,
+    run,
+    roleEnvironment: (bindings) => roleEnvironment(bindings, nodes),
     [Symbol.asyncDispose]: async () => resources.disposeAsync(),
   };
 }

@@ -3,6 +3,7 @@ export { addToSite, type SiteAdditions } from "./capture/add-to-site.ts";
 export { captureScript } from "./capture/ask-host.ts";
 export { captureSite, type Capture } from "./capture/capture-site.ts";
 export { hostsWith, type SurveyedHost } from "./capture/lookup.ts";
+export { useInstallation } from "./installation.ts";
 export { loadSite } from "./load-site.ts";
 export { isOnDefaultPath, isPackageName, STATED_PROGRAMS } from "./schema.ts";
 export { findService, type SiteService } from "./service.ts";

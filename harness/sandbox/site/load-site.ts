@@ -1,8 +1,11 @@
 import { existsSync } from "node:fs";
-import { badInput, docsPath, DrillError, issuesOf, parseYaml, unknownName, type YamlPath } from "../../core/index.ts";
+import { badInput, docsPath, DrillError, parseYaml, unknownName, type YamlPath } from "../../core/index.ts";
 import { parseCollections, parsePythonRequirements } from "./ansible-requirements.ts";
+import { installProblems, installerShapeProblems, parseInstallers } from "./install.ts";
+import { withInstallation } from "./installation.ts";
 import { parseKubeadm } from "./kubeadm.ts";
 import { refusePlaceholders } from "./placeholder.ts";
+import { schemaProblems, type Problem } from "./problem.ts";
 import { BUILT_IN_HOST_NAMES, SITE_SCHEMA, type SiteYaml } from "./schema.ts";
 import { SiteFolder } from "./site-folder.ts";
 import type { Site, SiteHost, SiteStub } from "./site.ts";
@@ -11,12 +14,6 @@ import { parseStub, stubProblem } from "./stubs.ts";
 const SITE_FILE = "site.yaml";
 /** A machine has these in its memory, or empties them at boot. */
 const VOLATILE_FOLDERS = ["/dev/", "/proc/", "/run/", "/sys/", "/tmp/", "/var/run/"];
-
-/** A mistake in `site.yaml`. */
-interface Problem {
-  readonly path: YamlPath;
-  readonly message: string;
-}
 
 /**
  * Loads a site: its `site.yaml`, and each host's files. It reads nothing outside the project.
@@ -31,16 +28,19 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
     throw badInput(`There is no ${file}. See ${docsPath("reference/site.md")}.`);
   }
 
-  const { lineOf, value } = parseYaml(file, folder.readText(SITE_FILE));
+  const siteText = folder.readText(SITE_FILE);
+  const { lineOf, value } = parseYaml(file, siteText);
   const locationOf = (yamlPath: YamlPath): string => `${file}:${lineOf(yamlPath)}`;
   const refuse = (problems: readonly Problem[]): void => {
     const lines = problems.map((problem) => [locationOf(problem.path), problem.path.join("."), problem.message]);
     if (lines.length > 0) throw badInput(lines.map((parts) => parts.filter(Boolean).join(": ")).join("\n"));
   };
 
-  refuse(schemaProblems(value ?? {}));
+  refuse(installerShapeProblems(value));
+  refuse(schemaProblems(SITE_SCHEMA, value ?? {}));
   const yaml = SITE_SCHEMA.parse(value ?? {});
   refuse([...hostProblems(yaml), ...folderProblems(yaml, folder), ...fileProblems(yaml, folder)]);
+  refuse([...installProblems(yaml, folder)]);
 
   const hosts = Object.entries(yaml.hosts).map(([name, host]): SiteHost => ({
     name,
@@ -65,7 +65,7 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
   const kubeadmFile = parseFile(kubeadm, folder, (name, content) => ({ file: name, content }));
   refusePlaceholders(kubeadmFile === undefined ? hostFiles : [...hostFiles, kubeadmFile]);
 
-  return {
+  return withInstallation({
     folder: folder.path,
     file,
     versions,
@@ -84,7 +84,10 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
     },
     kubeadm: parseFile(kubeadm, folder, parseKubeadm),
     setup: setup === undefined ? undefined : folder.locate(setup),
-  };
+    baseImage: yaml.baseImage,
+    install: parseInstallers(yaml, { folder, locationOf, text: siteText }),
+    downloads: yaml.downloads,
+  });
 }
 
 function programPathsOf({ programs }: SiteYaml["hosts"][string]): SiteHost["programs"] {
@@ -100,14 +103,6 @@ function parseFile<T>(
   parse: (file: string, text: string) => T,
 ): T | undefined {
   return path === undefined ? undefined : parse(folder.nameOf(path), folder.readText(path));
-}
-
-function schemaProblems(value: unknown): readonly Problem[] {
-  return issuesOf(SITE_SCHEMA, value).map((issue) => {
-    if (issue.code === "unrecognized_keys") return { ...issue, path: [...issue.path, ...issue.keys.slice(0, 1)] };
-    if (issue.code === "invalid_key") return { ...issue, message: issue.issues[0]?.message ?? issue.message };
-    return issue;
-  });
 }
 
 function* hostProblems({ certificates = [], hosts }: SiteYaml): Generator<Problem> {

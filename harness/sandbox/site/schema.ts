@@ -1,6 +1,6 @@
 /** The schema of `site.yaml`. */
 import { z } from "zod";
-import { WHOLE_VERSION, YAML_BOOLEAN } from "../../core/index.ts";
+import { PLAYBOOK_OPTION_SCHEMAS, SCRIPT_OPTION_SCHEMAS, WHOLE_VERSION, YAML_BOOLEAN } from "../../core/index.ts";
 
 /** Every drill has machines of these names. */
 export const BUILT_IN_HOST_NAMES: readonly string[] = ["workstation", "localhost"];
@@ -108,8 +108,43 @@ const ANSIBLE = z.strictObject({
   collections: text.describe("Your requirements.yml, relative to this file. Default: those of the package `ansible`."),
 });
 
+const BASE_IMAGE = z
+  .string()
+  .regex(/^[a-z\d][\w.:/-]*(?:@sha256:[a-f\d]{64})?$/, "expected a container image such as debian:13.");
+
+const DOWNLOAD_HOST = z
+  .string()
+  .regex(
+    /^(?:\*\.(?=.+\.))?[a-z\d][a-z\d-]*(?:\.[a-z\d][a-z\d-]*)*$/,
+    'expected a host name in lower case, such as github.com or "*.example.com", without a scheme, port or path.',
+  );
+
+const installerFile = text.describe("The file, relative to this file.");
+const installerCwd = text.describe("The working directory, relative to this file. Default: that of the installer.");
+
+/** The schema of an entry of `install`, by the field that names its file. */
+export const INSTALLER_SCHEMAS: Readonly<Record<"playbook" | "script", z.ZodType>> = {
+  playbook: z
+    .strictObject({ playbook: installerFile, ...PLAYBOOK_OPTION_SCHEMAS, cwd: installerCwd })
+    .partial()
+    .required({ playbook: true }),
+  script: z
+    .strictObject({ script: installerFile, ...SCRIPT_OPTION_SCHEMAS, cwd: installerCwd })
+    .partial()
+    .required({ script: true }),
+};
+
+const INSTALLER = z.union([INSTALLER_SCHEMAS.playbook, INSTALLER_SCHEMAS.script]);
+
 export const SITE_SCHEMA = z
   .strictObject({
+    baseImage: BASE_IMAGE.describe("The container image that the machines boot from, such as `debian:13`."),
+    install: z
+      .union([INSTALLER, z.array(INSTALLER)])
+      .describe("Your playbook or script that installs the cluster on blank machines, or a list of them."),
+    downloads: z
+      .array(DOWNLOAD_HOST)
+      .describe("The hosts that the machines may download from, besides the package repositories of `baseImage`."),
     versions: VERSIONS.partial().describe("The versions that the hosts run."),
     hosts: HOSTS,
     databaseBytes: BYTE_COUNT.describe("The size of etcd's database file. The verdict says if a drill used less."),

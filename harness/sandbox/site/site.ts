@@ -1,4 +1,5 @@
 /** A site, after it was loaded and validated. */
+import type { PlaybookOptions, ScriptOptions } from "../../core/index.ts";
 
 /** The configuration of your hosts, loaded from a site directory. It includes the contents of their files. */
 export interface Site {
@@ -39,6 +40,33 @@ export interface Site {
   readonly kubeadm?: SiteKubeadm | undefined;
   /** The absolute path of the script or playbook that runs once the cluster is up. It is inside the project. */
   readonly setup: string | undefined;
+  /** The container image that the machines boot from, e.g. `debian:13`. Default: they share the host's /usr. */
+  readonly baseImage?: string | undefined;
+  /** The scripts and playbooks that install the cluster on blank machines, in order. Never empty. Default: none. */
+  readonly install?: readonly SiteInstaller[] | undefined;
+  /** The hosts that the machines may download from, e.g. `github.com` or `*.example.com`. Default: none. */
+  readonly downloads?: readonly string[] | undefined;
+  /** Set once `install` has run. The hosts' files, programs and versions are then those of the installed machines. */
+  readonly installation?: SiteInstallation | undefined;
+}
+
+/** A script or a playbook that installs the cluster. */
+export interface SiteInstaller {
+  readonly form: "playbook" | "script";
+  /** The absolute path of its file, which is inside the project. */
+  readonly path: string;
+  /** The name of its file in messages. */
+  readonly file: string;
+  /** Where `site.yaml` lists it, as `FILE:LINE`. */
+  readonly place: string;
+  /** As in `script()` or `playbook()`: `cwd` is relative to the file, and `inventory` to `cwd`. `args` has the tags. */
+  readonly options: ScriptOptions & PlaybookOptions;
+}
+
+/** What a site's `install` has produced for the current command. */
+export interface SiteInstallation {
+  /** The absolute path of the private folder with the captured site and the machines' disks. */
+  readonly folder: string;
 }
 
 export interface SiteVersions {
