@@ -25,3 +25,4 @@ export { hideLateSecrets, redactLedger } from "./late-secrets.ts";
 export { separateOtherServices } from "./other-services.ts";
 export { describeBlastRadius, hostName, hostNamesOf, listHosts, mapHostNames, type HostNames } from "./host-names.ts";
 export type { DeadEnd, LimitSetting, WaitEnd, WaitSubject } from "./wait-entries.ts";
+export type { DownloadRefusalReason } from "./refusal-entries.ts";

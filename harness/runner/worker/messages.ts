@@ -4,7 +4,7 @@ import type { DrillErrorCode } from "../../core/index.ts";
 import type { Pause } from "../../drill/debug/pause.ts";
 import type { InterventionChoice, LedgerHeader, RunbookKind } from "../../ledger/index.ts";
 import type { PinnedUrl } from "../../runbook/index.ts";
-import type { HostSetup } from "../../sandbox/machine/index.ts";
+import type { DownloadAccess, HostSetup } from "../../sandbox/machine/index.ts";
 import type {
   AnsibleRequirements,
   OwnProgram,
@@ -30,6 +30,8 @@ export interface StartPayload extends HostSetup {
   readonly data?: CheckedData | undefined;
   /** The path of the editor and pager for the user's shells. It is not among the `programs`, which a runbook gets. */
   readonly busybox?: string | undefined;
+  /** Set for a site with `baseImage`. Pass it to the substrate. */
+  readonly downloads?: DownloadAccess | undefined;
   readonly origin?: LedgerHeader["origin"];
 }
 

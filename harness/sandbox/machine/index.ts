@@ -12,6 +12,9 @@ export {
   type AbsentCapability,
   type Capability,
 } from "./capabilities.ts";
+export * from "./external-network/download-access.ts";
+export { isDownloadUrl, isOfSite, mayBeListed, type DownloadRules } from "./external-network/download-rules.ts";
+export { DOWNLOAD_AUTHORITY_NAME } from "./external-network/trust-download-proxy.ts";
 export { readProc } from "./process/labelled-processes.ts";
 export * from "./process/process-log.ts";
 export { processState } from "./process/process-state.ts";

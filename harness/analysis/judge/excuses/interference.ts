@@ -7,6 +7,7 @@ import { stopOf, type Evidence } from "../evidence.ts";
 import { faultProof } from "../fault-proof.ts";
 import { cpuWaitLimitMs, findOverload, findPoorWarmUp, type Noise } from "./noise.ts";
 import { describeRefusedCall, findCallRefusedAt, findRequestBlockedAt } from "./refused-attempts.ts";
+import { describeBlockedRequest } from "./refused-downloads.ts";
 import { findPodAwaitedByCheck, findPodAwaitedByStep, WAITING_FOR_MEMBER } from "./waiting-pods.ts";
 
 export interface Interference {
@@ -89,13 +90,7 @@ export function findRefusalAtStop(evidence: Evidence, stop: StepEntry): Interfer
   if (stop.neverHad !== undefined) return refusal(describeGap(stop.neverHad));
 
   const request = findRequestBlockedAt(evidence, stop);
-  if (request !== undefined) {
-    // Never advise `allowOutside`: the destination may be the real cluster, and the command may delete its data.
-    return refusal(
-      `Drillbook blocked a request to ${request.destination}.`,
-      "If that is one of your cluster's servers, map it to one of the drill's machines. Otherwise, add a stub for its URL to your site, or skip the command.",
-    );
-  }
+  if (request !== undefined) return refusal(describeBlockedRequest(request));
 
   const call = findCallRefusedAt(evidence, stop);
   if (call !== undefined) return refusal(describeRefusedCall(call));

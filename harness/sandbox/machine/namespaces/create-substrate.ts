@@ -6,6 +6,7 @@ import { DrillError, type RunContext } from "../../../core/index.ts";
 import type { Recorder } from "../../../ledger/index.ts";
 import { capabilitiesNotInNamespaces } from "../capabilities.ts";
 import { refuseCalls } from "../confinement/confinement.ts";
+import type { DownloadAccess } from "../external-network/download-access.ts";
 import { removeTree } from "../process/paths.ts";
 import type { BaseImage, MachineOptions, Substrate } from "../substrate.ts";
 import { bootMachine } from "./boot.ts";
@@ -23,6 +24,8 @@ export interface SubstrateOptions {
   readonly baseImage?: BaseImage | undefined;
   /** A folder that `saveDisks` wrote. Each machine boots from a copy of its disk there, but a replacement is blank. */
   readonly savedDisks?: string | undefined;
+  /** Lets the machines download through the command's proxy. Each new disk needs `trustDownloadProxy`. Default: no downloads. */
+  readonly downloads?: DownloadAccess | undefined;
 }
 
 /** Sets up what a run's machines need. Disposing stops them all and removes their work folder, but not the reports. */
