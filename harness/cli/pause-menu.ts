@@ -40,6 +40,7 @@ const PAUSE_POINT_BY_REASON: Readonly<Partial<Record<Pause["reason"], string>>> 
   "failed-step": "at a failed step",
   "failed-checks": "after failed checks",
   "failed-drill": "before the cleanup of a failed drill",
+  "failed-install": "after a failed install",
 };
 
 export function interventionHandlerAt(terminal: InteractiveTerminal): InterventionHandler {

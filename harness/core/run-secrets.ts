@@ -13,6 +13,11 @@ export class KnownSecrets implements SecretFinder {
     return this.#valueFinder;
   }
 
+  /** The added values, to pass them to another process. */
+  list(): readonly string[] {
+    return [...this.#values];
+  }
+
   /** Adds values that are secret, whatever they look like. Those of less than six characters are ignored. */
   add(values: readonly string[]): void {
     const newValues = values.filter((value) => !this.#values.has(value));

@@ -9,6 +9,7 @@ import { confirmation } from "./confirmations.ts";
 import { LOG_ENTRIES } from "./log-entries.ts";
 import { MACHINE_ENTRIES } from "./machine-entries.ts";
 import { FILE_ENTRIES } from "./file-entries.ts";
+import { INSTALL_ENTRIES } from "./install-entries.ts";
 import { MEMBER_ENTRIES } from "./member-entries.ts";
 import {
   atMs,
@@ -28,8 +29,9 @@ import { authored, identifier, marked, safe, setting } from "./privacy.ts";
 import { REFUSAL_ENTRIES } from "./refusal-entries.ts";
 import { WAIT_ENTRIES } from "./wait-entries.ts";
 
-/** The phases of a drill, in order. */
+/** The phases of a drill, in order. A ledger has `install` only if that has failed, and then it has no other. */
 export const PHASES = [
+  "install",
   "preflight",
   "provision",
   "steady-state",
@@ -329,6 +331,7 @@ export const ENTRY_SCHEMAS = {
   ...MACHINE_ENTRIES,
   ...INTERVENTION_ENTRIES,
   ...FILE_ENTRIES,
+  ...INSTALL_ENTRIES,
   ...MEMBER_ENTRIES,
   ...REFUSAL_ENTRIES,
   ...WAIT_ENTRIES,

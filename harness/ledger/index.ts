@@ -9,6 +9,7 @@ export type { Endpoint, ReadableSecret, ScheduledJob, UnitState } from "./machin
 export type { DataPart, FileState } from "./file-entries.ts";
 export { CHECKS_NEEDING_PODS, KUBEADM_CHECK_IDS, KUBERNETES_CHECK_IDS, type KubeadmCheckId } from "./parts.ts";
 export type { KubernetesCheckId, Infer, ListedMember, MemberStatus, StateHash, StoredLog } from "./parts.ts";
+export type { InstallFailure } from "./install-entries.ts";
 export type { Item } from "./item.ts";
 export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";
 export { LOG_LEVELS, type LogLevel } from "./log-entries.ts";
@@ -20,7 +21,7 @@ export { entriesOf, readLedger, type Ledger } from "./reader.ts";
 export { LEDGER_SCHEMA_VERSION } from "./upgrades.ts";
 export { confirmationsOf, restoredPathOf, type Confirmation } from "./confirmations.ts";
 export { redactVariable, RunFilter } from "./filter.ts";
-export { LEFT_OUT } from "./private-output.ts";
+export { LEFT_OUT, withoutPrivateOutput } from "./private-output.ts";
 export { hideLateSecrets, redactLedger } from "./late-secrets.ts";
 export { separateOtherServices } from "./other-services.ts";
 export { describeBlastRadius, hostName, hostNamesOf, listHosts, mapHostNames, type HostNames } from "./host-names.ts";

@@ -29,7 +29,14 @@ export { digestOf, isLeftOut, partsOf } from "./code/folder.ts";
 export { blockOf, isShellScript } from "./code/outline.ts";
 export type { FromFunction, MachineFacts, ToFunction } from "./code/function-messages.ts";
 export type { StepStart } from "./code/step-log.ts";
-export { forgetCopiesChangedSince, missingTrackedCopies } from "./code/copied-files.ts";
+export {
+  copiesOn,
+  forgetCopiesChangedSince,
+  missingTrackedCopies,
+  restoreCopies,
+  type CopiesByMachine,
+} from "./code/copied-files.ts";
+export { runInstaller } from "./code/installer.ts";
 export { initWorkTree, prepareWorkstation, runSetup } from "./code/site-setup.ts";
 export { scriptsCalledBy, trackedFilesOf } from "./code/tracked-files.ts";
 export { openRunbook } from "./code/open.ts";
@@ -64,7 +71,7 @@ export {
   type ProductionNeeds,
 } from "./dependencies/production-needs.ts";
 export { writtenSnippetsOfCode, writtenSnippetsOfMarkdown } from "./dependencies/written-snippets.ts";
-export { checkCode } from "./code/check-code.ts";
+export { checkCode, checkOptions } from "./code/check-code.ts";
 export type { BoundCode } from "./code/runner.ts";
 export { expand, newTempFolder } from "./code/terminal.ts";
 export { RESTORE_SHELL_STATE } from "./execute/shell-state.ts";

@@ -2,6 +2,7 @@
 import type { LedgerEntry, MappedHost } from "../ledger/index.ts";
 
 const SENT_KINDS = [
+  "install",
   "phase",
   "fault",
   "detection",

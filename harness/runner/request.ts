@@ -88,4 +88,6 @@ export interface RunRequest extends RunOptions {
 export interface WorkerRequest extends RunRequest, Pick<HostSupport, "engine"> {
   /** The absolute path of the run's directory. */
   readonly runDir: string;
+  /** The folder of each installation that the command has made so far, by the folder of its site. Default: none. */
+  readonly installations?: Readonly<Record<string, string>>;
 }

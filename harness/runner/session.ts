@@ -7,6 +7,7 @@ import type { InterventionHandler } from "../drill/debug/pause.ts";
 import type { HostSupport, SubstrateKind } from "../sandbox/machine/index.ts";
 import { mapSnapFiles } from "./with-values.ts";
 import { Events } from "./events.ts";
+import { Installations } from "./installations.ts";
 import { rejectOnAbort, type Interrupts } from "./interrupts.ts";
 import type { Reporter, RunEnd } from "./reporter.ts";
 import type { RunOptions } from "./request.ts";
@@ -26,7 +27,7 @@ export interface Caller {
   readonly waitForReporters?: () => Promise<void>;
 }
 
-/** Disposing a session waits for its reporters. */
+/** Disposing a session removes its installations, and waits for its reporters. */
 export class Session implements AsyncDisposable {
   /** With absolute paths. */
   readonly options: RunOptions;
@@ -39,6 +40,7 @@ export class Session implements AsyncDisposable {
   readonly journal: Journal | undefined;
   /** In the order in which they ended. The ledgers are left out, since they are large. */
   readonly endedRuns: RunEnd[] = [];
+  readonly installations: Installations = new Installations();
   readonly #hostSupport: Partial<Record<SubstrateKind, Promise<HostSupport>>> = {};
   readonly #forcedStop: Promise<void>;
   readonly #waitForRemoteReporters: Caller["waitForReporters"];
@@ -129,6 +131,7 @@ export class Session implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await using _installations = this.installations;
     await this.waitForReporters();
   }
 }

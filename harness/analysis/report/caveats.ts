@@ -10,6 +10,7 @@ import { toSentence } from "./format.ts";
 import { sandboxHintsOf } from "./hints.ts";
 import { describeClientChanges, otherClientHintsOf } from "./other-clients.ts";
 import { describeGoneFiles } from "./other-services.ts";
+import { describeInstall } from "./install.ts";
 import { limitsOfPass } from "./limits.ts";
 import { plainText } from "./plain-text.ts";
 import { describeExpectedFailure, remarksOf, timingRemarksOf } from "./remarks.ts";
@@ -59,6 +60,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...always("reordered", describeReordered(ledger)),
     ...always("tolerated", toleratedFailures),
     ...inPass("allowed", allowances),
+    ...always("install", describeInstall(ledger)),
     ...inPass("environment", [describeEnvironment(ledger, result)]),
     ...always("simulated", standIns.length === 0 ? [] : [standIns.join("; ")]),
     ...always("not tested", describeSiteGaps(ledger)),

@@ -76,7 +76,12 @@ function describeStop(ledger: Ledger, result: DrillResult, step: StepEntry): rea
   const quote = describeQuote(stateBehindStop(ledger, result, step));
   if (quote !== undefined) return [`${ending}. ${quote}`];
 
-  const output = errorLinesOf(step.outputTail);
+  return withErrorLines(ending, step.outputTail);
+}
+
+/** Adds the part of a step's output that says why it has failed to the note on how it has ended. */
+export function withErrorLines(ending: string, outputTail: string): readonly string[] {
+  const output = errorLinesOf(outputTail);
   if (output.length === 0) return [ending];
   return output.length === 1 ? [`${ending}: "${output[0]}"`] : [`${ending}:`, ...output.map((line) => `  ${line}`)];
 }

@@ -56,6 +56,14 @@ function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedS
 function explainMissingVerdict(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Explanation {
   const { notes, outcome } = result;
 
+  const installFailure = entriesOf(ledger, "install")[0]?.failure;
+  if (installFailure !== undefined) {
+    return {
+      texts: [toSentence(installFailure.message), "No drill ran, so this says nothing about the runbook."],
+      notes: [],
+    };
+  }
+
   // This may also mean that the runbook is out of date. The other notes only say that nothing was tested.
   const missing = entriesOf(ledger, "missing-dependency").map(({ advice, file, line }) => `${file}:${line}: ${advice}`);
   if (missing.length > 0) {

@@ -8,6 +8,7 @@ import { linesOfBlock, numberBlocks, splitFailure, type FailureBlock } from "./b
 import { caveatsOf } from "./caveats.ts";
 import { backupFacts, factsOf, volumeFacts, type Fact } from "./facts.ts";
 import { openingOf } from "./headline.ts";
+import { blocksOfInstall, hasInstallFailed } from "./install.ts";
 import { lastMemberErrors } from "./member-events.ts";
 import { describeDowntimes, objectivesOf, type Objective } from "./objectives.ts";
 import { siteYamlOf } from "./site-entries.ts";
@@ -33,6 +34,8 @@ export interface RunReport {
   readonly caveats: readonly Fact[];
   /** The step at which the runbook stopped, or null. */
   readonly failedStep: FailedStep | null;
+  /** Whether the site's installer has left no cluster, so that no drill ran. */
+  readonly hasInstallFailed: boolean;
   /** That step's name, ending and place in one sentence. */
   readonly stop: string | null;
   /** What the member that the step started has logged, if that explains the stop. The code frame has it too. */
@@ -81,13 +84,14 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
     result,
     verdict: verdictOf(result),
     headline,
-    blocks,
+    blocks: [...blocksOfInstall(ledger), ...blocks],
     explanation,
     siteYaml: siteYamlOf(ledger),
     summary: [headline, ...explanation].join(" "),
     objectives: objectivesOf(result),
     caveats: caveatsOf(ledger, result, notes),
     failedStep,
+    hasInstallFailed: hasInstallFailed(ledger),
     stop: failedStep && describeFailedStep(ledger, failedStep),
     stopQuote: failedStep === null ? undefined : describeQuote(stateBehindStop(ledger, result, failedStep.step)),
     logs:

@@ -32,8 +32,14 @@ export function describeSmallerDatabase(spec: DrillSpec, results: readonly Drill
 }
 
 /** What production hosts may have, and a site does not say. */
-export function describeLimitsOfSites({ header: { spec } }: Ledger): readonly string[] {
+export function describeLimitsOfSites(ledger: Ledger): readonly string[] {
+  const { spec } = ledger.header;
   if (spec.hasOwnSite !== true || spec.application !== undefined) return [];
+  if (entriesOf(ledger, "install").length > 0) {
+    return [
+      "The machines were freshly installed, so they lack whatever has changed on your servers since their install.",
+    ];
+  }
 
   return [
     "Drillbook does not reproduce your etcd authentication, your firewall rules, or any programs and mounts that your site doesn't list.",

@@ -75,14 +75,18 @@ function figureRows(report: RunReport): readonly Fact[] {
   ];
 }
 
-function nextStepRows({ result }: RunReport, { reportFile, rerunCommand }: RenderVerdictOptions): readonly Fact[] {
+function nextStepRows(
+  { hasInstallFailed, result }: RunReport,
+  { reportFile, rerunCommand }: RenderVerdictOptions,
+): readonly Fact[] {
   const reportRow = { label: "report", value: reportFile ?? "not written" };
   if (rerunCommand === undefined || result.outcome === "passed" || needsOtherHost(result)) return [reportRow];
 
   const canDebug = result.outcome === "failed" && result.control === "none" && result.runbookKind !== "corrected";
-  const rerunRow = canDebug
-    ? { label: "debug", value: `${rerunCommand} --debug` }
-    : { label: "retry", value: rerunCommand };
+  const rerunRow =
+    canDebug || hasInstallFailed
+      ? { label: "debug", value: `${rerunCommand} --debug` }
+      : { label: "retry", value: rerunCommand };
   return [rerunRow, reportRow];
 }
 

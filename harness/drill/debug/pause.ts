@@ -4,7 +4,7 @@ import type { InterventionChoice } from "../../ledger/index.ts";
 /** Its texts have passed the run's filter. */
 export interface Pause {
   readonly runId: string;
-  readonly reason: "failed-step" | "failed-checks" | "failed-drill" | "practice";
+  readonly reason: "failed-step" | "failed-checks" | "failed-drill" | "failed-install" | "practice";
   /** The cause so far, the alert, or why an edited runbook cannot be executed. */
   readonly message: string;
   readonly choices: readonly InterventionChoice[];

@@ -1,11 +1,12 @@
 /** Loads a runbook or backup that is code instead of Markdown, and checks it against its drill. */
 import { dirname, resolve } from "node:path";
-import { millisecondsOf, type Diagnostic } from "../../core/index.ts";
+import { badInput, millisecondsOf, type Diagnostic } from "../../core/index.ts";
 import type { RunbookPart } from "../../ledger/index.ts";
 import {
   allItemsOf,
   ask,
   checkCode,
+  checkOptions,
   digestOf,
   expandMachineNames,
   formOf,
@@ -22,7 +23,12 @@ import {
   type RunEnv,
   type Snippet,
 } from "../../runbook/index.ts";
+import type { SiteInstaller } from "../../sandbox/site/index.ts";
+import { runEnvOf } from "./bind-runbook.ts";
 import type { Drill } from "./drill.ts";
+
+/** An installer may download and build much. It has no RTO that would limit it. */
+const INSTALL_TIMEOUT = "1h";
 
 /** The drill's file, and how a path is shown in messages. */
 export interface DrillSource {
@@ -65,6 +71,28 @@ export function loadDrillCode(
     diagnostics.push({ ...ask("no-backup", location), fix: 'Give it "backup".' });
   }
   return { code, diagnostics, env: envAfterBackup };
+}
+
+/**
+ * Loads an entry of the site's `install`. Its commands are not checked, because it decides what the machines have.
+ * @throws DrillError `usage` if the file is not of its form, or an option names a machine that the site lacks.
+ */
+export function loadInstaller(
+  installer: SiteInstaller,
+  drill: Drill,
+  formatPath: DrillSource["formatPath"],
+): BoundCode {
+  const { form, options, path, place } = installer;
+  const file = formatPath(path);
+  const code = loadCode(path, file, { timeout: INSTALL_TIMEOUT, ...options, file, form });
+  if (code.form !== form) throw badInput(`${place}: install: ${file} is not a ${form}.`);
+
+  // No fault has happened yet, so no machine has a role such as `survivor`.
+  const env = { ...runEnvOf(drill), roles: { preparation: [], recovery: [] } };
+  const [problem] = checkOptions(code, "preparation", env);
+  if (problem !== undefined) throw badInput(`${place}: install: ${[problem.message, problem.fix].join(" ").trim()}`);
+
+  return bindPart("preparation", code, drill, env);
 }
 
 function snippetsOfPart(code: readonly BoundCode[], part: RunbookPart): readonly Snippet[] {

@@ -5,8 +5,8 @@ import type { Drill } from "./drill.ts";
 
 /** The programs that are fetched only if something in the drill may call them, such as `velero`. */
 export function demandedPrograms(drill: Drill, runbook: Runbook | null): readonly string[] {
-  const { platform, siteSetup, trackedFiles, verify = [] } = drill;
-  const code = [...(runbook?.code ?? []), ...(siteSetup ? [siteSetup] : [])];
+  const { installers = [], platform, siteSetup, trackedFiles, verify = [] } = drill;
+  const code = [...(runbook?.code ?? []), ...(siteSetup ? [siteSetup] : []), ...installers];
   const steps = runbook === null ? [] : stepsOf(runbook);
   const texts = [...[...steps, ...code].map(({ text }) => text), ...verify.map(({ run }) => String(run))];
   if (trackedFiles !== undefined) texts.push(...scriptsCalledBy(texts, trackedFiles));

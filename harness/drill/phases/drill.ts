@@ -14,7 +14,7 @@ import type {
 import type { Capability } from "../../sandbox/machine/index.ts";
 import type { Application } from "../observe/application/application.ts";
 import type { UserCheck } from "../observe/user-checks/user-check.ts";
-import type { Code, CodeCall, RunbookFunction, TrackedFiles } from "../../runbook/index.ts";
+import type { BoundCode, Code, CodeCall, RunbookFunction, TrackedFiles } from "../../runbook/index.ts";
 import type { RoleBinder, ClusterSettings } from "../../sandbox/store/index.ts";
 
 /** The input of `defineDrill`: one disaster and its recovery. */
@@ -161,6 +161,8 @@ export interface Drill
   readonly trackedFiles?: TrackedFiles | undefined;
   /** The `setup` of the user's site, loaded. @internal */
   readonly siteSetup?: Code | undefined;
+  /** The `install` of the user's site, loaded. @internal */
+  readonly installers?: readonly BoundCode[] | undefined;
 }
 
 /** A k6 script, created with `k6()`. */

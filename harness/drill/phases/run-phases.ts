@@ -18,7 +18,9 @@ import {
   openRunbook,
   initWorkTree,
   prepareWorkstation,
+  restoreCopies,
   runSetup,
+  type CopiesByMachine,
   type Runbook,
 } from "../../runbook/index.ts";
 import { settleAllOrThrow, startProbes, storeOf, type RoleBinding } from "../../sandbox/store/index.ts";
@@ -54,6 +56,8 @@ export interface RunPhasesOptions extends SpecOptions {
   readonly programs: Readonly<Record<string, string>>;
   /** The paths of the wheels and archives that Ansible gets on the workstation. Undefined without Ansible. */
   readonly ansiblePackages?: readonly string[] | undefined;
+  /** The project's files that the machines have from the site's install. Default: none. */
+  readonly copies?: CopiesByMachine | undefined;
   /** The versions of `--with`, by program. */
   readonly versions?: Readonly<Record<string, string>> | undefined;
   /** The parsed runbook, or null if the drill has none. */
@@ -74,9 +78,16 @@ export interface RunPhasesOptions extends SpecOptions {
  * the harness or an interruption is recorded as `run-error`. Stops everything it started before returning.
  */
 export async function runPhases(drill: Drill, options: RunPhasesOptions): Promise<void> {
-  const { run, ledger } = options;
+  await recordEnding(options, async () => runPhasesInOrder(drill, options));
+}
+
+/** Does a run's work, and then records its errors and its end. */
+export async function recordEnding(
+  { ledger, run }: { readonly ledger: Recorder; readonly run: RunContext },
+  work: () => Promise<void>,
+): Promise<void> {
   try {
-    await runPhasesInOrder(drill, options);
+    await work();
   } catch (error) {
     for (const failure of flattenErrors(error)) {
       const isInterrupted = run.signal.aborted || (failure instanceof DrillError && failure.code === "interrupted");
@@ -179,6 +190,7 @@ async function provision(
   };
   await startObservers(ctx, "booted");
 
+  if (options.copies) restoreCopies(cluster, options.copies);
   await prepareWorkstation(cluster.workstation, drill.trackedFiles, drill.platform.site, run);
   if (drill.trackedFiles) await initWorkTree(cluster.workstation, drill.trackedFiles, run);
   if (options.ansiblePackages) await installAnsiblePackages(cluster.workstation, options.ansiblePackages, run);

@@ -1,26 +1,8 @@
-/** What a drill takes from the user's repository for its site: the tracked files, and `setup`. */
-import { badInput } from "../../core/index.ts";
+/** Where a drill's machines differ from the user's site. */
 import type { DrillSpec } from "../../ledger/index.ts";
-import { formOf, loadCode, trackedFilesOf } from "../../runbook/index.ts";
+import { formOf } from "../../runbook/index.ts";
 import { isOnDefaultPath } from "../../sandbox/site/index.ts";
 import type { Drill } from "./drill.ts";
-
-/**
- * Adds the tracked files to a drill that has the user's site or an application, and loads the site's `setup`.
- * @throws DrillError `usage` for a mistake in either.
- */
-export function withSiteFiles(drill: Drill, runbookFile: string, formatPath: (path: string) => string): Drill {
-  const site = drill.platform.site?.folder === undefined ? undefined : drill.platform.site;
-
-  // With allowOutside, only a site can say which files are safe to copy.
-  const getsFiles = site !== undefined || (drill.application !== undefined && drill.allowOutside !== true);
-  const trackedFiles = getsFiles ? trackedFilesOf(site, runbookFile, drill.allowOutside) : undefined;
-  if (site?.setup === undefined) return { ...drill, trackedFiles };
-
-  const setup = { ...loadCode(site.setup, formatPath(site.setup)), trackedFiles };
-  if (setup.form === "function") throw badInput(`${site.file}: setup: expected a script or a playbook.`);
-  return { ...drill, trackedFiles, siteSetup: setup };
-}
 
 /** What a ledger's header needs to say where the machines differ from the user's site. */
 export function siteSpecOf({

@@ -47,7 +47,8 @@ export function checkCode(code: Code, part: RunbookPart, env: RunEnv): readonly 
   );
 }
 
-function* checkOptions(code: Code, part: RunbookPart, env: RunEnv): Iterable<Diagnostic> {
+/** Lists the questions about the code's options, such as a machine that the drill does not have. */
+export function* checkOptions(code: Code, part: RunbookPart, env: RunEnv): Iterable<Diagnostic> {
   const { args, file, groups = {}, hosts = {}, on, root, vars } = code;
   const question = { severity: "question", file, line: 1 } as const;
 

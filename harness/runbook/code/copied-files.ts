@@ -6,6 +6,8 @@ import { lstatSync } from "node:fs";
 import { posix } from "node:path";
 import { tryOr, unlessMissing } from "../../core/index.ts";
 import type { MachineDriver } from "../../sandbox/machine/index.ts";
+import type { NamedMachine, Target } from "../execute/execute-options.ts";
+import { WORKSTATION_ROLE } from "../runbook.ts";
 import { trackedFileFilter } from "./tracked-files.ts";
 
 /** For each path on a machine: which file of the host it came from, and that file's version. */
@@ -75,6 +77,31 @@ export function forgetCopiesChangedSince(machine: MachineDriver, sinceUnixMs: nu
     const modifiedAtUnixMs = tryOr(() => Number(machine.disk.stat(target).modifiedAtUnixNs) / 1e6, Infinity);
     if (modifiedAtUnixMs >= sinceUnixMs) origins.delete(target);
   }
+}
+
+/** Which version of the host's file each machine has got at each path. It can be sent to another process. */
+export type CopiesByMachine = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+type Machines = Pick<Target["cluster"], "nodes" | "workstation">;
+
+/** Lists the files that the machines have got so far. */
+export function copiesOn(machines: Machines): CopiesByMachine {
+  const entries = namedDrivers(machines).map(({ machine, name }) => {
+    const origins = originsByMachine.get(machine) ?? [];
+    return [name, Object.fromEntries(origins)];
+  });
+  return Object.fromEntries(entries) as CopiesByMachine;
+}
+
+/** Notes that machines from saved disks have these files already, so that the installer's changes to them stay. */
+export function restoreCopies(machines: Machines, copies: CopiesByMachine): void {
+  for (const { machine, name } of namedDrivers(machines)) {
+    originsByMachine.set(machine, new Map(Object.entries(copies[name] ?? {})));
+  }
+}
+
+function namedDrivers({ nodes, workstation }: Machines): readonly NamedMachine[] {
+  return [...nodes, { name: WORKSTATION_ROLE, machine: workstation }];
 }
 
 function originOf(source: string): string {

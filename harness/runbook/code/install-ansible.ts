@@ -21,6 +21,9 @@ export async function installAnsiblePackages(
   { signal }: RunContext,
 ): Promise<void> {
   const { disk } = workstation;
+  // The workstation of an installed site may have them from its installer's run.
+  if (disk.exists(`${FOLDER}/core`)) return;
+
   await disk.makeFolder(`${FOLDER}/archives`);
   for (const archive of archives) await disk.copyIn(archive, `${FOLDER}/archives/${basename(archive)}`);
 

@@ -1,6 +1,6 @@
 /** The files of the user's repository that the workstation gets if the drill has a site or an application. */
 import { lstatSync, realpathSync } from "node:fs";
-import { basename, dirname, join, posix, relative } from "node:path";
+import { basename, dirname, join, posix, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { execaSync } from "execa";
 import {
@@ -22,7 +22,8 @@ const BUILT_IN_RUNBOOKS = fileURLToPath(new URL("../../../scenarios", import.met
 
 /**
  * Lists the files for a runbook.
- * @param site the user's site, if there is one.
+ * @param site the user's site, if there is one. With `install`, its files must be where its installer had them, so the
+ * runbook's location does not count: pass the drill's own file.
  * @param allowOutside the files may hold real keys, so then only those count that the site lists.
  * @throws DrillError `usage` if the site lists a path without files, or if there is too much to copy.
  */
@@ -32,7 +33,7 @@ export function trackedFilesOf(site: Site | undefined, runbookFile: string, allo
 
   const isBuiltIn = isInside(BUILT_IN_RUNBOOKS, folder) && isInside(BUILT_IN_RUNBOOKS, site?.folder ?? folder);
   const workTree = isBuiltIn ? undefined : workTreeOf(folder);
-  const root = workTree ?? folder;
+  const root = workTree ?? commonFolderOf([folder, ...foldersOfInstall(site)]);
 
   const listed = site?.trackedFiles ?? (allowOutside ? [] : undefined);
   const candidates = workTree === undefined ? filesOutsideGit(root) : filesInGit(root);
@@ -45,6 +46,17 @@ export function trackedFilesOf(site: Site | undefined, runbookFile: string, allo
     throw badInput(`${site?.file ?? runbookFile}: ${problem}. ${fix}`);
   }
   return { root, destination: site?.repositoryPath ?? DEFAULT_REPOSITORY_PATH, paths, isStrict: allowOutside };
+}
+
+function foldersOfInstall(site: Site | undefined): readonly string[] {
+  if (site?.folder === undefined || site.install === undefined) return [];
+  return [site.folder, ...site.install.map(({ options, path }) => resolve(dirname(path), options.cwd ?? "."))];
+}
+
+function commonFolderOf(folders: readonly string[]): string {
+  let common = folders[0] ?? "/";
+  while (folders.some((folder) => !isInside(common, folder))) common = dirname(common);
+  return common;
 }
 
 /** Returns a test of whether git tracks a file of the host. Outside a work tree, every file counts as tracked. */

@@ -17,7 +17,7 @@ export type StartedStep = Required<Pick<StepEntry, "file" | "id" | "line" | "nod
 
 export interface StepListener {
   /** For the progress display. The ledger has a step only once it has ended. */
-  readonly onStepStart?: (step: StartedStep) => void;
+  readonly onStepStart?: ((step: StartedStep) => void) | undefined;
 }
 
 /** Keeps the changes of one step apart from those of the next. */

@@ -23,6 +23,7 @@ import { describeVariant } from "./describe-variant.ts";
 import { digestOfFile, projectFilesIn } from "./digests.ts";
 import { Flattener } from "./flatten.ts";
 import type { DrillInputs, LoadedDrill, LoadReply, LoadRequest } from "./inputs.ts";
+import { filesOfInstallers } from "./installer-files.ts";
 import { findMentionedFiles } from "./mentioned-files.ts";
 import { callByResult, nameByImport } from "./record-calls.ts";
 import { recordImports, type Imports } from "./record-imports.ts";
@@ -90,6 +91,7 @@ async function loadCase(declared: Drill, scenario: Scenario): Promise<LoadedDril
   };
 
   const mentionedFiles = variants.flatMap((variant) => mentionedFilesOf(variant, digested, scenario));
+  mentionedFiles.push(...filesOfInstallers(withFilesOfSite(entry, drill), entry.file));
 
   // What another case has read, such as its own site, does not count for this one.
   const readsOfAllCalls = new Set(callByResult.values().flatMap(({ reads }) => reads));
@@ -127,7 +129,7 @@ async function loadVariant(entry: CatalogueEntry, drill: Drill): Promise<Variant
 
 /** @param firstRead where the reads for this case begin in the recording. */
 function findInputs(variants: readonly Variant[], { entry, imports, reads }: Scenario, firstRead: number): DrillInputs {
-  const drills = variants.map(({ drill }) => withSiteFiles(drill, runbookFileOf(entry, drill), String));
+  const drills = variants.map(({ drill }) => withFilesOfSite(entry, drill));
   const code = drills.flatMap((drill) => loadProcedures(entry, drill));
 
   const allReads = [...reads, ...recordedReads.slice(firstRead)];
@@ -145,6 +147,10 @@ function findInputs(variants: readonly Variant[], { entry, imports, reads }: Sce
     snapshot: drills[0]?.platform.data?.snapshot,
     whyIncomplete: findUnrecordedAccess(imports) ?? findUnloadedModule(drills, code),
   };
+}
+
+function withFilesOfSite(entry: CatalogueEntry, drill: Drill): Drill {
+  return withSiteFiles({ ...drill, file: entry.file }, runbookFileOf(entry, drill), String);
 }
 
 function namedFilesOf(entry: CatalogueEntry, { drill, source }: Variant): readonly string[] {
@@ -224,10 +230,10 @@ async function digestsOf(
   return digests;
 }
 
-/** Returns the site's setup, and the backup and the runbook if they are code. */
+/** Returns the site's installers and setup, and the backup and the runbook if they are code. */
 function loadProcedures(entry: CatalogueEntry, drill: Drill): readonly Code[] {
-  const { backup, runbook, siteSetup } = drill;
-  const code = siteSetup === undefined ? [] : [siteSetup];
+  const { backup, installers = [], runbook, siteSetup } = drill;
+  const code: Code[] = [...installers, ...(siteSetup === undefined ? [] : [siteSetup])];
 
   if (backup !== undefined) {
     const backupFile = backup.run ? entry.file : resolve(dirname(entry.file), backup.file);

@@ -46,5 +46,6 @@ export function programsOfDrill({ platform, runbook }: Drill): readonly string[]
   const ownPrograms = ownProgramsOf(platform);
   const names = [...SYSTEM_PROGRAMS, ...requiredPrograms(platform).filter((name) => !(name in ownPrograms))];
 
-  return runbook !== null && formOf(runbook) === "playbook" ? [...names, "ansible-playbook"] : names;
+  const forms = [runbook && formOf(runbook), ...(platform.site?.install ?? []).map(({ form }) => form)];
+  return forms.includes("playbook") ? [...names, "ansible-playbook"] : names;
 }

@@ -8,6 +8,7 @@ import type { PinnedUrl } from "../../runbook/index.ts";
 import { historyDir, MultipleCasesError } from "../load/catalogue.ts";
 import { requireUsableDisks } from "../disks.ts";
 import { finishRun, type FinishedRun } from "./finish-run.ts";
+import { keepInstallation } from "./keep-installation.ts";
 import { rejectOnAbort } from "../interrupts.ts";
 import type { MessageFromWorker, MessageOf, StartPayload } from "../worker/messages.ts";
 import { usualDurationMs } from "../results/past-runs.ts";
@@ -29,18 +30,46 @@ const SHUTDOWN_TIMEOUT_MS = 60_000;
  * @throws DrillError if the run cannot start (its folder is removed) or its ledger cannot be judged.
  */
 export async function runInWorker(request: RunRequest, session: Session, clock?: Clock): Promise<FinishedRun> {
-  const { drill, runId } = request;
-  const { events, interrupts } = session;
+  const { drill } = request;
   if (drill.loadError !== undefined) {
     throw new DrillError(drill.isBadInput === true ? "usage" : "harness", "load scenario", drill.loadError);
   }
+
+  let isAnnounced = false;
+  const onReady = (ready: MessageOf<"ready">): void => {
+    if (!isAnnounced) announce(request, ready, session);
+    isAnnounced = true;
+  };
+
+  for (;;) {
+    const run = await tryWorker(request, session, { clock, onReady });
+    if (run !== undefined) return run;
+  }
+}
+
+interface WorkerOptions {
+  readonly clock: Clock | undefined;
+  readonly onReady: (ready: MessageOf<"ready">) => void;
+}
+
+/** @returns undefined if a new worker must load the drill again, since its runbook or its site has become available. */
+async function tryWorker(
+  request: RunRequest,
+  session: Session,
+  { clock, onReady }: WorkerOptions,
+): Promise<FinishedRun | undefined> {
+  const { drill, runId } = request;
+  const { events, installations, interrupts } = session;
 
   const { runDir, undo: removeRunFolder } = makeRunFolder(request.out, runId);
   let hasRunStarted = false;
   try {
     requireUsableDisks(request.out, "atStart");
     const { engine, isolation } = await session.hostSupport(request.substrate);
-    using worker = new WorkerProcess({ ...request, runDir, engine }, isolation, (entry) => {
+    const workerRequest = { ...request, runDir, engine, installations: installations.folders };
+    using worker: WorkerProcess = new WorkerProcess(workerRequest, isolation, (entry) => {
+      // After a good install, the run continues in the next worker.
+      if (worker.received.installed?.hasFailed === false) return;
       events.emit("onProgress", { runId, drillId: drill.id, entry });
     });
     await withLoadTimeout(drill.file, Promise.race([worker.loaded, rejectOnAbort(interrupts.graceful)]), clock);
@@ -49,12 +78,22 @@ export async function runInWorker(request: RunRequest, session: Session, clock?:
     if (missingRunbook !== undefined) {
       await downloadRunbook(missingRunbook, request, session);
       removeRunFolder();
-      // Not awaited: the folder now belongs to the new attempt, and the `catch` below must not remove it.
-      return runInWorker(request, session, clock);
+      return undefined;
     }
 
     const ready = requireReady(worker);
-    announce(request, ready, session);
+    onReady(ready);
+
+    const { installedSite } = ready;
+    using claim = installedSite && (await installations.claim(installedSite.folder));
+    const installation = installedSite && installations.find(installedSite.folder);
+
+    // Another drill may have installed the site since this worker has loaded it.
+    const loadedFolders = Object.values(workerRequest.installations);
+    if (installation?.hasFailed === false && !loadedFolders.includes(installation.folder)) {
+      removeRunFolder();
+      return undefined;
+    }
 
     using copies = new DisposableStack();
     const payload = await prepareStartPayload(request, ready, session, copies);
@@ -67,7 +106,12 @@ export async function runInWorker(request: RunRequest, session: Session, clock?:
     interrupts.graceful.throwIfAborted();
     await registerRun({ runId, workerPid: worker.child.pid ?? 0, engine });
     hasRunStarted = true;
-    await runToEnd(worker, payload, session);
+    await runToEnd(worker, { ...payload, installation, installInto: claim?.folder }, session);
+
+    if (claim !== undefined && (await keepInstallation(claim, worker, runId))) {
+      removeRunFolder();
+      return undefined;
+    }
 
     const filter = new RunFilter({ secrets: runSecrets, hidesData: hasBackup && request.showData !== true });
     return await finishRun({ runId, runDir, worker, filter, events });

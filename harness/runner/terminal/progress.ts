@@ -25,6 +25,7 @@ const SPINNER = "⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏";
 
 /** A phase without a label is shown as part of the one before. */
 const LABEL_BY_PHASE: Readonly<Record<Phase, string | null>> = {
+  install: "Running the site's installer",
   preflight: "Checking the runbook",
   provision: "Starting the cluster",
   "steady-state": null,
@@ -45,6 +46,7 @@ const LABEL_BY_PHASE: Readonly<Record<Phase, string | null>> = {
 
 /** The phases that get a line without `--verbose`. */
 const LABEL_BY_MAIN_PHASE: Readonly<Partial<typeof LABEL_BY_PHASE>> = {
+  install: LABEL_BY_PHASE.install,
   provision: LABEL_BY_PHASE.provision,
   fault: LABEL_BY_PHASE.fault,
   runbook: LABEL_BY_PHASE.runbook,
@@ -103,6 +105,8 @@ export class Progress implements Disposable {
   };
   /** Set while the drill waits for a recovery: after the runbook, and after its own restarts. */
   #isWaiting = false;
+  /** The usual duration of a drill does not include its install. */
+  #isInstalling = false;
   #awaitsApplication = false;
   /** When the drill gives up its current wait at the latest. */
   #waitEndMs = -Infinity;
@@ -146,6 +150,12 @@ export class Progress implements Disposable {
         break;
       case "end":
         this.#endPhase(entry.atMs);
+        break;
+      case "install":
+        // The drill that follows has a clock of its own.
+        this.#endPhase(entry.atMs);
+        clearInterval(this.#statusTimer);
+        this.#statusTimer = undefined;
         break;
       case "hosts":
         this.#hosts = entry.hosts;
@@ -221,6 +231,7 @@ export class Progress implements Disposable {
 
   #enterPhase(name: Phase, atMs: number): void {
     this.#activity = LABEL_BY_PHASE[name] ?? this.#activity;
+    this.#isInstalling = name === "install";
     this.#isWaiting = name === "convergence";
     this.#waitEndMs = -Infinity;
     this.#awaitedChecks.clear();
@@ -274,7 +285,7 @@ export class Progress implements Disposable {
     const pod = this.#isWaiting ? this.#unreadyPod : undefined;
     if (pod !== undefined) parts.push(`${pod.name} is not ready (${pod.state})`);
     if (probedMembers.length > 0) parts.push(`${writableCount} of ${probedMembers.length} members accept writes`);
-    parts.push(describeTime(elapsedMs, usualDurationMs));
+    parts.push(describeTime(elapsedMs, this.#isInstalling ? undefined : usualDurationMs));
     const text = parts.join(" · ");
 
     if (this.#isLive) {

@@ -1,5 +1,5 @@
 /** In the worker: judges a drill that is still running, for `--debug`. */
-import type { LedgerEntry } from "../../ledger/index.ts";
+import { entriesOf, type LedgerEntry } from "../../ledger/index.ts";
 import { renderCause, runReport } from "../../analysis/report/index.ts";
 import { judgeRun } from "../results/stored-run.ts";
 
@@ -18,4 +18,13 @@ export async function judgeSoFar(runDir: string, atMs: number, endsWait: boolean
 
   const { ledger, result } = await judgeRun(runDir, lastEntries);
   return { hasFailed: result.outcome === "failed", cause: renderCause(runReport(ledger, result)) };
+}
+
+/** Explains a failed install from its finished ledger. `node` is the machine on which the installer has stopped. */
+export async function judgeFailedInstall(
+  runDir: string,
+): Promise<{ readonly cause: string; readonly node: string | undefined }> {
+  const { ledger, result } = await judgeRun(runDir, []);
+  const node = entriesOf(ledger, "install")[0]?.failure?.step?.node;
+  return { cause: renderCause(runReport(ledger, result)), node };
 }

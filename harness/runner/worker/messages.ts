@@ -13,6 +13,7 @@ import type {
   UnpackedSnap,
 } from "../../sandbox/programs/index.ts";
 import type { LoadScript } from "../../drill/workload/index.ts";
+import type { Installation } from "../installations.ts";
 import type { ProgressEntry } from "../progress-entry.ts";
 import type { CheckedData } from "../supervisor/start-data.ts";
 
@@ -33,6 +34,10 @@ export interface StartPayload extends HostSetup {
   /** Set for a site with `baseImage`. Pass it to the substrate. */
   readonly downloads?: DownloadAccess | undefined;
   readonly origin?: LedgerHeader["origin"];
+  /** Set if the worker is to install the drill's site into this folder, instead of running the drill. */
+  readonly installInto?: string | undefined;
+  /** Set if the drill's site has been installed. If that has failed, the worker records only the failure. */
+  readonly installation?: Installation | undefined;
 }
 
 /** A message from the supervisor to the worker. */
@@ -64,6 +69,8 @@ export type MessageFromWorker =
       readonly flags?: readonly string[] | undefined;
       readonly data?: StartDataRequest | undefined;
       readonly runbookKind: RunbookKind;
+      /** Set if the site has `install`. Until that has run, `programs` lists only what the installer needs. */
+      readonly installedSite?: { readonly folder: string } | undefined;
       /** The k6 script to run during the drill, or null if there is none. */
       readonly load: LoadScriptFile | null;
     }
@@ -84,6 +91,8 @@ export type MessageFromWorker =
   /** Values that the run has found to be secret. The supervisor cleans the logs of them, also after a crash. */
   | { readonly kind: "secrets"; readonly values: readonly string[] }
   | { readonly kind: "entry"; readonly entry: ProgressEntry }
+  /** The install of `installInto` has ended. */
+  | ({ readonly kind: "installed" } & Omit<Installation, "folder" | "secrets">)
   /** The drill waits for `resume`. */
   | { readonly kind: "pause"; readonly pause: Pause }
   /** The drill has ended and its ledger is closed. Carries the ledger's hex SHA-256. */

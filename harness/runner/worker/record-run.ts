@@ -8,6 +8,7 @@ import {
   controlSpec,
   ledgerHeader,
   runPhases,
+  savedDisksIn,
   settingsOf,
   watchServices,
   type Drill,
@@ -30,6 +31,7 @@ import { requireUsableDisks } from "../disks.ts";
 import { environmentRecord } from "./environment-record.ts";
 import type { PreparedRun } from "./prepare-run.ts";
 import type { MessageFromWorker, StartPayload } from "./messages.ts";
+import { recordEarlierInstall, recordInstall } from "./record-install.ts";
 import { isAlwaysForwarded } from "../progress-entry.ts";
 import type { WorkerRequest } from "../request.ts";
 import { LEDGER_FILE } from "../results/run-folder.ts";
@@ -129,24 +131,38 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
     await closeLedger();
   }
 
+  const { ansiblePackages, baseImage, busybox, installInto, installation } = payload;
+  const savedDisks = installation && savedDisksIn(installation.folder);
+  const { allowOutside } = drill;
+  const phaseOptions = {
+    run,
+    ledger,
+    ansiblePackages,
+    programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
+    openSubstrate: async () =>
+      substrate.open({ engine, image, baseImage, savedDisks, run, recorder: ledger, allowOutside }),
+  };
+  const onStepStart = (step: StartedStep): void => forwardStepStart(step, worker);
+
+  if (installInto !== undefined) {
+    const installOptions = { folder: installInto, header, baseImage, busybox, endLedger, onStepStart };
+    await recordInstall(drill, { ...worker, ...phaseOptions, ...installOptions });
+    return await closeLedger();
+  }
+
+  if (installation !== undefined) recordEarlierInstall(installation, phaseOptions);
+  if (installation?.hasFailed) return await endLedger();
+
   await using cleanup = new AsyncDisposableStack();
-  const { execute, ...pauses } = attendRun(
-    prepared,
-    { ...worker, run, ledger, endLedger, busybox: payload.busybox },
-    cleanup,
-  );
+  const { execute, ...pauses } = attendRun(prepared, { ...worker, run, ledger, endLedger, busybox }, cleanup);
 
   await runPhases(drill, {
     ...specOptions,
-    run,
-    ledger,
+    ...phaseOptions,
     versions: request.with,
-    ansiblePackages: payload.ansiblePackages,
+    copies: installation?.copies,
     startCluster: async (platform, options) => startCluster(platform, { ...options, snaps: payload.snaps }),
-    openSubstrate: async () =>
-      substrate.open({ engine, image, run, recorder: ledger, allowOutside: drill.allowOutside }),
-    programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
-    runbook: runbook && { ...runbook, execute, onStepStart: (step) => forwardStepStart(step, worker) },
+    runbook: runbook && { ...runbook, execute, onStepStart },
     ...pauses,
   });
   await closeLedger();

@@ -35,10 +35,10 @@ function mayOpenVault(run: Run): boolean {
 
 /** The texts and files that the machines get from the user. */
 function* contentsGivenTo({ drill, runbook }: Run): Generator<Buffer | string> {
-  const { platform, siteSetup, trackedFiles } = drill;
+  const { installers = [], platform, siteSetup, trackedFiles } = drill;
   if (runbook !== null) yield* sourcesOf(runbook);
 
-  for (const code of [...(runbook?.code ?? []), ...(siteSetup ? [siteSetup] : [])]) {
+  for (const code of [...(runbook?.code ?? []), ...(siteSetup ? [siteSetup] : []), ...installers]) {
     yield JSON.stringify([code.args, code.env, code.vars]);
     if (code.form === "function") continue;
 

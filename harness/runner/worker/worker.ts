@@ -10,16 +10,26 @@ import {
 } from "../../sandbox/cluster/index.ts";
 import { DrillError, execWithoutBlocking, messageOf, redact, runSecrets } from "../../core/index.ts";
 import type { Pause } from "../../drill/debug/pause.ts";
-import { demandedPrograms } from "../../drill/phases/index.ts";
+import { demandedPrograms, type Drill } from "../../drill/phases/index.ts";
 import { RunFilter, type InterventionChoice } from "../../ledger/index.ts";
 import {
   capabilitiesOfCommands,
   raiseHarnessPriority,
+  removeTree,
   SUBSTRATES,
   SYSTEM_PROGRAMS,
   unregisterRun,
 } from "../../sandbox/machine/index.ts";
-import { addSecretsOf, NotCachedError, requireSecrets, sourcesOf, stepsOf } from "../../runbook/index.ts";
+import { useInstallation } from "../../sandbox/site/index.ts";
+import {
+  addSecretsOf,
+  addSecretsOfCode,
+  NotCachedError,
+  requireSecrets,
+  sourcesOf,
+  stepsOf,
+  type Code,
+} from "../../runbook/index.ts";
 import { MultipleCasesError } from "../load/catalogue.ts";
 import { rejectOnAbort } from "../interrupts.ts";
 import { prepareRun, type PreparedRun } from "./prepare-run.ts";
@@ -80,6 +90,8 @@ async function runWorker(): Promise<never> {
   process.umask(0o022);
 
   try {
+    for (const [siteFolder, folder] of Object.entries(request.installations ?? {})) useInstallation(siteFolder, folder);
+
     const prepared = await prepareRun(request);
     if (prepared.runbook !== null) requireSecrets(prepared.runbook);
     skipUnlessHostCanRun(prepared);
@@ -88,7 +100,7 @@ async function runWorker(): Promise<never> {
     const payload = await Promise.race([startMessage, rejectOnAbort(stopController.signal)]);
     const filter = openFilter(prepared, payload);
     await runAndReportFailure(prepared, payload, filter);
-    if (!process.connected) await finishWithoutSupervisor(filter);
+    if (!process.connected) await finishWithoutSupervisor(payload, filter);
   } catch (error) {
     if (error instanceof MultipleCasesError) {
       await send({ kind: "cases", drillIds: error.drillIds });
@@ -111,7 +123,22 @@ function skipUnlessHostCanRun({ drill, runbook }: PreparedRun): void {
   skipUnlessCapable({ ...drill, needs }, absentHere, absentInDocker);
 }
 
-function readyMessageOf({ drill, load, runbook, runbookKind }: PreparedRun): MessageOf<"ready"> {
+/** The part of a run that this worker executes. All drills of a site share its install, so that gets nothing of theirs. */
+function ownPartOf(prepared: PreparedRun): Pick<PreparedRun, "drill" | "runbook"> {
+  const { drill } = prepared;
+  const { site } = drill.platform;
+  if (site?.install === undefined || site.installation !== undefined) return prepared;
+
+  return { drill: { ...drill, siteSetup: undefined, verify: [] }, runbook: null };
+}
+
+function installedSiteOf({ platform: { site } }: Drill): MessageOf<"ready">["installedSite"] {
+  return site?.folder === undefined || site.install === undefined ? undefined : { folder: site.folder };
+}
+
+function readyMessageOf(prepared: PreparedRun): MessageOf<"ready"> {
+  const { load, runbookKind } = prepared;
+  const { drill, runbook } = ownPartOf(prepared);
   const { platform } = drill;
   const systemPrograms = request.substrate === "process" ? SYSTEM_PROGRAMS : [];
   const programs = [...systemPrograms, ...requiredPrograms(platform), ...demandedPrograms(drill, runbook)];
@@ -133,6 +160,7 @@ function readyMessageOf({ drill, load, runbook, runbookKind }: PreparedRun): Mes
     charts: platform.kind?.charts,
     snap: platform.snap,
     runbookKind,
+    installedSite: installedSiteOf(drill),
   };
 }
 
@@ -141,7 +169,7 @@ async function runAndReportFailure(prepared: PreparedRun, payload: StartPayload,
 
   try {
     // With `--data`, the filter leaves out even more.
-    const secretSources = request.showData || filter.hidesData ? [] : secretSourcesOf(prepared);
+    const secretSources = request.showData || filter.hidesData ? [] : secretSourcesOf(ownPartOf(prepared));
 
     await recordRun(prepared, payload, {
       request,
@@ -160,8 +188,10 @@ async function runAndReportFailure(prepared: PreparedRun, payload: StartPayload,
 }
 
 /** The supervisor normally copies the logs to the report, and takes the run off the list that `clean` reads. */
-async function finishWithoutSupervisor(filter: RunFilter): Promise<void> {
+async function finishWithoutSupervisor({ installInto }: StartPayload, filter: RunFilter): Promise<void> {
   try {
+    // This folder is removed when the supervisor dies, but the install may have written to it since.
+    if (installInto !== undefined) await removeTree(installInto);
     // The report of a kept cluster is finished. What its services have logged since may quote what the user has typed.
     if (!request.keep) await publishEvidence(request, filter);
   } finally {
@@ -170,11 +200,13 @@ async function finishWithoutSupervisor(filter: RunFilter): Promise<void> {
 }
 
 /** Collects the secrets that the drill brings along, before anything is recorded. */
-function openFilter({ drill, runbook }: PreparedRun, { data }: StartPayload): RunFilter {
+function openFilter({ drill, runbook }: PreparedRun, { data, installation }: StartPayload): RunFilter {
   runSecrets.onAdded = (values) => void send({ kind: "secrets", values });
   // The drill's file may have loaded more variables.
   runSecrets.addVariables(process.env);
   if (runbook !== null) addSecretsOf(runbook, runSecrets);
+  for (const installer of drill.installers ?? []) addSecretsOfInstaller(installer);
+  runSecrets.add(installation?.secrets ?? []);
   for (const check of drill.verify ?? []) runSecrets.addFrom(String(check.run));
 
   return new RunFilter({
@@ -183,6 +215,11 @@ function openFilter({ drill, runbook }: PreparedRun, { data }: StartPayload): Ru
     sources: runbook === null ? [] : sourcesOf(runbook),
     nodes: drill.platform.members,
   });
+}
+
+function addSecretsOfInstaller(installer: Code): void {
+  runSecrets.addFrom(installer.text);
+  addSecretsOfCode(installer, runSecrets);
 }
 
 async function interventionHandler(pause: Pause, signal: AbortSignal): Promise<InterventionChoice> {

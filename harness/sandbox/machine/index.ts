@@ -36,6 +36,7 @@ export { ownToolsVariables, RESET_ETCDCTL } from "./own-tools.ts";
 export {
   isExecutable,
   privateEvidenceDirOf,
+  removeTree,
   runsFolder,
   runStateFolder,
   stateFolder,

@@ -17,6 +17,9 @@ export function mayRetry(record: RunRecord, result: DrillResult, ledger: Ledger)
   // A retry would hit the same unmet prerequisite.
   if (ledger.header.isRecording || entriesOf(ledger, "missing-dependency").length > 0) return false;
 
+  // A site is installed once for each command.
+  if (entriesOf(ledger, "install").some(({ failure }) => failure !== undefined)) return false;
+
   if (record.outcome === "broken") return !wasStoppedBySandbox(evidenceOf(ledger));
   if (needsOtherHost(result)) return false;
 
