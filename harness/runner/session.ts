@@ -4,7 +4,8 @@ import { setImmediate } from "node:timers/promises";
 import pMap, { pMapSkip } from "p-map";
 import { messageOf, plural, PROGRAM, runSecrets } from "../core/index.ts";
 import type { InterventionHandler } from "../drill/debug/pause.ts";
-import type { HostSupport, SubstrateKind } from "../sandbox/machine/index.ts";
+import type { DownloadProxy } from "../sandbox/downloads/index.ts";
+import type { DownloadAccess, DownloadRules, HostSupport, SubstrateKind } from "../sandbox/machine/index.ts";
 import { mapSnapFiles } from "./with-values.ts";
 import { Events } from "./events.ts";
 import { Installations } from "./installations.ts";
@@ -44,6 +45,7 @@ export class Session implements AsyncDisposable {
   readonly #hostSupport: Partial<Record<SubstrateKind, Promise<HostSupport>>> = {};
   readonly #forcedStop: Promise<void>;
   readonly #waitForRemoteReporters: Caller["waitForReporters"];
+  #downloadProxy: Promise<DownloadProxy> | undefined;
 
   constructor(
     options: RunOptions,
@@ -84,6 +86,12 @@ export class Session implements AsyncDisposable {
   hostSupport(kind: SubstrateKind = "process"): Promise<HostSupport> {
     this.#hostSupport[kind] ??= import("../sandbox/machine/index.ts").then(({ SUBSTRATES }) => SUBSTRATES[kind].find());
     return this.#hostSupport[kind];
+  }
+
+  /** Lets a run's machines download by these rules. All runs of the command share the proxy's CA and its cache. */
+  async openDownloads(rules: DownloadRules): Promise<DownloadAccess> {
+    this.#downloadProxy ??= import("../sandbox/downloads/index.ts").then(({ DownloadProxy }) => new DownloadProxy());
+    return (await this.#downloadProxy).open(rules);
   }
 
   /**
@@ -132,6 +140,7 @@ export class Session implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await using _installations = this.installations;
+    using _downloadProxy = await this.#downloadProxy?.catch(() => undefined);
     await this.waitForReporters();
   }
 }

@@ -16,6 +16,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   "sandbox/machine": ["core", "ledger", "sandbox/programs"],
   // store/ and fault/ need data-files/ to read dqlite's data directories.
   "sandbox/store": ["core", "sandbox/data-files", "ledger", "sandbox/programs", "sandbox/machine"],
+  "sandbox/downloads": ["core", "sandbox/programs", "sandbox/machine", "sandbox/store"],
   "sandbox/cluster": ["core", "sandbox/site", "ledger", "sandbox/programs", "sandbox/machine", "sandbox/store"],
   // platforms/ imports only platform-api.ts.
   platforms: [],
@@ -90,6 +91,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
     "sandbox/machine",
     "sandbox/store",
     "sandbox/cluster",
+    "sandbox/downloads",
     "drill/workload",
     "runbook",
     "drill/phases",

@@ -36,6 +36,8 @@ export async function prepareStartPayload(
   // Images come first. Without them the drill is skipped, and minutes of building programs would be wasted.
   const hostSupport = await session.hostSupport(request.substrate);
   const hostSetup = await hostSupport.prepare({ images, nestedDocker, packages, ...fetchOptions });
+  const repositories = hostSetup.baseImage?.repositories ?? [];
+  const downloads = ready.downloadRules && (await session.openDownloads({ ...ready.downloadRules, repositories }));
 
   const options = { ...fetchOptions, versions, own: ready.ownPrograms };
   const { ansiblePackages, programs } = await resolveProgramsWithPackages(ready.programs, options, ready.ansible);
@@ -52,7 +54,7 @@ export async function prepareStartPayload(
   const load = await checkLoad(ready, programs, signal);
   const hasShells = request.debug || request.keep || request.practice;
   const busybox = hasShells ? await findBusybox(fetchOptions) : undefined;
-  return { programs, ansiblePackages, chartImages, snaps, load, data, busybox, origin, ...hostSetup };
+  return { programs, ansiblePackages, chartImages, snaps, load, data, busybox, downloads, origin, ...hostSetup };
 }
 
 /** A shell is of use without it, so its lack stops no drill. */

@@ -16,6 +16,7 @@ import type { LoadScript } from "../../drill/workload/index.ts";
 import type { Installation } from "../installations.ts";
 import type { ProgressEntry } from "../progress-entry.ts";
 import type { CheckedData } from "../supervisor/start-data.ts";
+import type { SiteDownloadRules } from "./download-rules.ts";
 
 /** What the child process that runs the drill receives with the `start` message. */
 export interface StartPayload extends HostSetup {
@@ -62,6 +63,8 @@ export type MessageFromWorker =
       readonly images?: readonly string[];
       /** The site's Debian packages. */
       readonly packages?: readonly string[] | undefined;
+      /** Set if the site has `baseImage`. */
+      readonly downloadRules?: SiteDownloadRules | undefined;
       readonly charts?: readonly HelmChart[] | undefined;
       readonly snap?: Snap | undefined;
       readonly ownPrograms?: Readonly<Record<string, OwnProgram>> | undefined;

@@ -57,7 +57,7 @@ interface WorkerContext {
 export async function recordRun(prepared: PreparedRun, payload: StartPayload, worker: WorkerContext): Promise<void> {
   const { filter, request, secretSources, send, signal } = worker;
   const { earlierAttempts, engine, runDir, runId, seed } = request;
-  const { image, load, origin, programs } = payload;
+  const { downloads, image, load, origin, programs } = payload;
   const { runbook, runbookKind } = prepared;
 
   const drillWithImages = withImitatedImages(withChartImages(prepared.drill, payload), payload);
@@ -140,7 +140,7 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
     ansiblePackages,
     programs: Object.fromEntries(programs.map(({ name, path }) => [name, path])),
     openSubstrate: async () =>
-      substrate.open({ engine, image, baseImage, savedDisks, run, recorder: ledger, allowOutside }),
+      substrate.open({ engine, image, baseImage, savedDisks, downloads, run, recorder: ledger, allowOutside }),
   };
   const onStepStart = (step: StartedStep): void => forwardStepStart(step, worker);
 

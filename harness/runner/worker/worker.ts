@@ -32,6 +32,7 @@ import {
 } from "../../runbook/index.ts";
 import { MultipleCasesError } from "../load/catalogue.ts";
 import { rejectOnAbort } from "../interrupts.ts";
+import { downloadRulesOf } from "./download-rules.ts";
 import { prepareRun, type PreparedRun } from "./prepare-run.ts";
 import type { MessageFromWorker, MessageOf, MessageToWorker, StartPayload } from "./messages.ts";
 import { skipUnlessCapable } from "../load/needs.ts";
@@ -152,6 +153,7 @@ function readyMessageOf(prepared: PreparedRun): MessageOf<"ready"> {
     versions: pinnedVersions(platform),
     ownPrograms: ownProgramsOf(platform),
     packages: platform.site?.packages,
+    downloadRules: downloadRulesOf(platform.site),
     ansible: platform.site?.ansible,
     flags: platform.etcdFlags,
     data: startDataRequestOf(platform),

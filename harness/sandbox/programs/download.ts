@@ -2,7 +2,8 @@
 import { codeOf, messageOf } from "../../core/index.ts";
 import { sendRequest, type HttpResponse, type RequestOptions } from "./request.ts";
 
-const MAX_REDIRECTS = 20;
+/** The most redirects that one download may take. */
+export const MAX_REDIRECTS = 20;
 
 /** The first request got no response at all, so this computer may be offline. */
 export class UnreachableError extends Error {}
@@ -54,9 +55,15 @@ export async function httpGet<T>(
   throw new Error("too many redirects");
 }
 
-function redirectTarget(address: URL, response: HttpResponse): URL {
+/** Whether the status says that the server is busy or has failed. */
+export function isServerFailure({ statusCode }: HttpResponse): boolean {
+  return statusCode >= 500 || statusCode === 408 || statusCode === 429;
+}
+
+/** Returns where a response leads. @throws if it is no redirect, or leads away from HTTPS. */
+export function redirectTarget(address: URL, response: HttpResponse): URL {
   const { headers, statusCode } = response;
-  if (statusCode >= 500 || statusCode === 408 || statusCode === 429) throw new ServerError(response);
+  if (isServerFailure(response)) throw new ServerError(response);
 
   const { location } = headers;
   if (typeof location !== "string") {

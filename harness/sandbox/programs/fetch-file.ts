@@ -10,7 +10,8 @@ import type { HttpResponse } from "./request.ts";
 /** Names a mirror. `https://github.com/PATH` is then downloaded from `MIRROR/github.com/PATH`. */
 export const MIRROR_VARIABLE = "DRILLBOOK_DOWNLOAD_MIRROR";
 
-const RETRY_DELAYS_MS = [500, 2_000];
+/** The waits before the further attempts after a transient failure. */
+export const RETRY_DELAYS_MS: readonly number[] = [500, 2_000];
 /** If a server asks for a longer wait, the download fails at once, and the next source is tried. */
 const MAX_RETRY_AFTER_MS = 300_000;
 
@@ -85,11 +86,7 @@ async function fetchWithRetries<T>(host: ToolHost, url: string, options: ObtainO
 }
 
 async function fetchOnce<T>(host: ToolHost, url: string, options: ObtainOptions, read: Read<T>): Promise<T> {
-  const mirror = mirrorOf(host);
-  // The error of `new URL` would carry the mirror's password.
-  if (mirror !== "" && !URL.canParse(mirror)) throw new Error(`${MIRROR_VARIABLE} is not a valid URL`);
-
-  const address = mirror === "" ? url : url.replace(/^https:\/|^http:\/(?=\/\w+\.debian\.org\/)/, () => mirror);
+  const address = mirroredUrl(url, host.environment);
 
   const startedMs = performance.now();
   const showWait = (): void => options.status?.(`  waiting for an answer, ${formatMs(performance.now() - startedMs)}`);
@@ -101,10 +98,19 @@ async function fetchOnce<T>(host: ToolHost, url: string, options: ObtainOptions,
   });
 }
 
-function mirrorOf({ environment }: ToolHost): string {
+/** Returns the URL on the user's mirror, or the same URL if no mirror serves it. @throws if the setting is not a URL. */
+export function mirroredUrl(url: string, environment: ToolHost["environment"]): string {
+  const mirror = mirrorOf(environment);
+  // The error of `new URL` would carry the mirror's password.
+  if (mirror !== "" && !URL.canParse(mirror)) throw new Error(`${MIRROR_VARIABLE} is not a valid URL`);
+
+  return mirror === "" ? url : url.replace(/^https:\/|^http:\/(?=\/\w+\.debian\.org\/)/, () => mirror);
+}
+
+function mirrorOf(environment: ToolHost["environment"]): string {
   return environment[MIRROR_VARIABLE]?.replace(/\/+$/, "") ?? "";
 }
 
 function serverOf(host: ToolHost, url: string): string {
-  return (url.startsWith("https:") && mirrorOf(host)) || new URL(url).origin;
+  return (url.startsWith("https:") && mirrorOf(host.environment)) || new URL(url).origin;
 }

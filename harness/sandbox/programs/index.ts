@@ -20,7 +20,16 @@ export {
   type NoDockerEngine,
 } from "./docker.ts";
 export { installCommand } from "./debian-packages.ts";
-export { httpGet } from "./download.ts";
+export {
+  httpGet,
+  isServerFailure,
+  isTransient,
+  MAX_REDIRECTS,
+  redirectTarget,
+  ServerError,
+  withoutCredentials,
+} from "./download.ts";
+export { mirroredUrl, RETRY_DELAYS_MS } from "./fetch-file.ts";
 export { inspectDocker, inspectTools, missingPrograms, type DockerReport, type ToolReport } from "./inspect.ts";
 export { KUBERNETES } from "./families.ts";
 export { DEFAULT_KUBERNETES, etcdOfKubeadm, kindNodeImage, LOAD_BALANCER_IMAGE } from "./kind-versions.ts";
@@ -35,7 +44,8 @@ export {
   type ResolveOptions,
 } from "./resolve.ts";
 export { runPackageManager } from "./package-manager.ts";
-export { PROXY_VARIABLES, proxySettingsOf } from "./proxy.ts";
+export { PROXY_VARIABLES, proxyFor, proxySettingsOf } from "./proxy.ts";
+export { secureContextOf, sendRequest, type HttpResponse } from "./request.ts";
 export { ANSIBLE_PROGRAM, resolveProgramsWithPackages, type AnsibleRequirements } from "./ansible-packages.ts";
 export {
   ensurePackageLayer,

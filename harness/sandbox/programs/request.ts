@@ -1,6 +1,8 @@
 /** Makes one HTTP request with this computer's proxy and CAs. It follows no redirect, and does not retry. */
+import type { LookupAddress } from "node:dns";
+import type { LookupFunction } from "node:net";
 import { unescape } from "node:querystring";
-import { createSecureContext } from "node:tls";
+import { createSecureContext, type SecureContext } from "node:tls";
 import type { Dispatcher } from "undici";
 import { trustedCertificates } from "./certificates.ts";
 import type { ToolHost } from "./program.ts";
@@ -18,12 +20,26 @@ export interface RequestOptions {
   /** Names the proxy and the CAs. Default: the environment of this process. */
   readonly environment?: ToolHost["environment"];
   readonly signal?: AbortSignal | undefined;
+  /** Default: GET. */
+  readonly method?: "GET" | "HEAD";
+  /** The header `Accept`. Default: none. */
+  readonly accept?: string | undefined;
+  /** The addresses for a connection without a proxy. Default: those that the host's name resolves to. */
+  readonly addresses?: readonly LookupAddress[] | undefined;
+  /** The result of `secureContextOf`, which is slow for many requests. Default: a new one. */
+  readonly secureContext?: SecureContext;
 }
 
-/** Sends a GET request. A user and password in `address` are sent as basic authentication. @throws without a response. */
+/** The TLS settings with this computer's CAs. */
+export function secureContextOf(environment: ToolHost["environment"]): SecureContext {
+  // Like curl, accept a chain that ends at a trusted intermediate CA.
+  return createSecureContext({ ca: trustedCertificates(environment), allowPartialTrustChain: true });
+}
+
+/** Sends a request. A user and password in `address` are sent as basic authentication. @throws without a response. */
 export async function sendRequest(address: URL, options: RequestOptions): Promise<HttpResponse> {
-  const { environment = process.env, signal = null } = options;
-  const dispatcher = await dispatcherFor(address, environment);
+  const { accept, method = "GET", signal = null } = options;
+  const dispatcher = await dispatcherFor(address, options);
 
   // undici has no single timeout for the connection, the proxy's tunnel and the headers together.
   const timeout = Promise.withResolvers<never>();
@@ -31,8 +47,8 @@ export async function sendRequest(address: URL, options: RequestOptions): Promis
 
   try {
     const { origin, pathname, search } = address;
-    const headers = { "user-agent": "drillbook", ...authorizationOf(address) };
-    const request = dispatcher.request({ method: "GET", origin, path: pathname + search, headers, signal });
+    const headers = { "user-agent": "drillbook", ...(accept !== undefined && { accept }), ...authorizationOf(address) };
+    const request = dispatcher.request({ method, origin, path: pathname + search, headers, signal });
 
     const response = await Promise.race([request, timeout.promise]);
     return { ...response, [Symbol.asyncDispose]: async () => close(response, dispatcher) };
@@ -48,21 +64,31 @@ async function close({ body }: Dispatcher.ResponseData, dispatcher: Dispatcher):
   await dispatcher.destroy();
 }
 
-async function dispatcherFor(address: URL, environment: ToolHost["environment"]): Promise<Dispatcher> {
+async function dispatcherFor(address: URL, options: RequestOptions): Promise<Dispatcher> {
   // Load undici lazily, because most runs download nothing.
   const { Agent, ProxyAgent } = await import("undici");
 
-  // Like curl, accept a chain that ends at a trusted intermediate CA.
-  const secureContext = createSecureContext({ ca: trustedCertificates(environment), allowPartialTrustChain: true });
+  const { addresses, environment = process.env, secureContext = secureContextOf(environment) } = options;
   const tls = { secureContext };
   const timeouts = { connectTimeout: CONNECT_TIMEOUT_MS, bodyTimeout: IDLE_TIMEOUT_MS };
 
   const proxy = proxyFor(address, environment);
-  if (proxy === undefined) return new Agent({ ...timeouts, connect: tls });
+  if (proxy === undefined) {
+    return new Agent({ ...timeouts, connect: { ...tls, ...(addresses && { lookup: lookupFrom(addresses) }) } });
+  }
 
   // undici always lets a SOCKS proxy resolve the name, which curl calls `socks5h`.
   const uri = proxy.href.replace(/^socks5h:/, "socks5:");
   return new ProxyAgent({ ...timeouts, uri, proxyTls: tls, requestTls: tls });
+}
+
+/** A second query could get another answer than the one that the caller has checked. */
+function lookupFrom(addresses: readonly LookupAddress[]): LookupFunction {
+  return (_name, { all }, callback) => {
+    const [first] = addresses;
+    if (all === true || first === undefined) callback(null, [...addresses]);
+    else callback(null, first.address, first.family);
+  };
 }
 
 function authorizationOf({ password, username }: URL): { readonly authorization?: string } {

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { RunContext } from "../../../core/index.ts";
 import type { Recorder } from "../../../ledger/index.ts";
+import { blockedRequestRecorder } from "./blocked-requests.ts";
 import { closeBridge, openPort, type Bridge } from "./firewall.ts";
 import { refuseRequests } from "./refuse-requests.ts";
 
@@ -20,9 +21,9 @@ export async function closeGateway(bridge: Bridge, run: RunContext, recorder: Re
   await closeBridge(bridge);
 
   const openPorts = new Set<number>();
+  const recordBlocked = blockedRequestRecorder(run, recorder);
   const watcher = await refuseRequests({
-    run,
-    recorder,
+    record: (destination) => recordBlocked({ destination }),
     device: bridge.device,
     isAllowed: ({ address, port }) => address === bridge.harnessAddress && openPorts.has(port),
   });

@@ -12,8 +12,8 @@ function packetTo(address: string, question: string): Buffer {
 
 test("reads the address, or the name that is looked up", () => {
   expect(parseRequest(packetTo("10.0.0.7", ""))?.destination).toBe("10.0.0.7:53");
-  expect(parseRequest(packetTo(BLOCKED_NAME_SERVER, "\x04Hook\x04test\0\0\x01"))?.destination).toBe("hook.test");
-  expect(parseRequest(packetTo(BLOCKED_NAME_SERVER, "\x02n9\0\0\x01"))?.destination).toBe("n9");
+  expect(parseRequest(packetTo(BLOCKED_NAME_SERVER, "\x04Hook\x04test\0\0\x01\0\x01"))?.destination).toBe("hook.test");
+  expect(parseRequest(packetTo(BLOCKED_NAME_SERVER, "\x02n9\0\0\x01\0\x01"))?.destination).toBe("n9");
 });
 
 test("reads the address of a ping", () => {
@@ -23,11 +23,11 @@ test("reads the address of a ping", () => {
 });
 
 test.for([
-  { subject: "a Service's short name", address: CONTAINERS_NAME_SERVER, question: "\x02n9\0\0\x01" },
-  { subject: "a missing Service", question: "\x03web\x04shop\x03svc\0\0\x01" },
-  { subject: "CoreDNS's probe for loops", question: "\x011\x012\0\0\x0d" },
+  { subject: "a Service's short name", address: CONTAINERS_NAME_SERVER, question: "\x02n9\0\0\x01\0\x01" },
+  { subject: "a missing Service", question: "\x03web\x04shop\x03svc\0\0\x01\0\x01" },
+  { subject: "CoreDNS's probe for loops", question: "\x011\x012\0\0\x0d\0\x01" },
   { subject: "a question that is cut short", question: "\x04hook\x04te" },
   { subject: "a Service without a route", address: "10.96.3.4", question: "" },
 ])("finds no outside destination in $subject", ({ address = BLOCKED_NAME_SERVER, question }) => {
-  expect(parseRequest(packetTo(address, question))).toEqual({ address, port: 53, destination: undefined });
+  expect(parseRequest(packetTo(address, question))).toMatchObject({ address, port: 53, destination: undefined });
 });

@@ -4,6 +4,8 @@ import { BLOCKED_NAME_SERVER, CONTAINERS_NAME_SERVER } from "./firewall.ts";
 const IP_HEADER_BYTES = 20;
 const UDP_HEADER_BYTES = 8;
 const DNS_HEADER_BYTES = 12;
+/** The zero that ends the name, the type and the class. */
+const QUESTION_END_BYTES = 5;
 const DNS_TYPE_A = 1;
 const PROTOCOL_OFFSET = 9;
 const ICMP = 1;
@@ -18,6 +20,8 @@ export interface Request {
   readonly address: string;
   /** 0 for a ping. */
   readonly port: number;
+  /** The name in a query of any type. */
+  readonly name?: string;
   /** `ADDRESS:PORT`, the address of a ping, or the name that was looked up. Undefined if the request is for no host outside the drill. */
   readonly destination: string | undefined;
 }
@@ -36,16 +40,28 @@ export function parseRequest(packet: Buffer): Request | undefined {
     return { address, port, destination: CLUSTER_ADDRESS.test(address) ? undefined : destination };
   }
 
-  const question = packet.subarray(IP_HEADER_BYTES + UDP_HEADER_BYTES + DNS_HEADER_BYTES);
-  const name = outsideNameOf(question);
-  const isService = address === CONTAINERS_NAME_SERVER && name?.includes(".") === false;
-  return { address, port, destination: isService ? undefined : name };
+  const question = parseQuestion(packet.subarray(IP_HEADER_BYTES + UDP_HEADER_BYTES));
+  if (question === undefined) return { address, port, destination: undefined };
+
+  const { asksForAddress, name } = question;
+  const isService = CLUSTER_NAME.test(name) || (address === CONTAINERS_NAME_SERVER && !name.includes("."));
+  return { address, port, name, destination: asksForAddress && !isService ? name : undefined };
 }
 
-/** Reads a DNS question (RFC 1035, 4.1.2). */
-function outsideNameOf(question: Buffer): string | undefined {
+/** The first question of a DNS query. */
+export interface Question {
+  /** In lower case. */
+  readonly name: string;
+  /** Whether it asks for an IPv4 address. */
+  readonly asksForAddress: boolean;
+  /** Where the question ends in the query. */
+  readonly endOffset: number;
+}
+
+/** Parses a DNS query (RFC 1035, 4.1.2). Returns undefined if it is cut short, or asks for no host name. */
+export function parseQuestion(query: Buffer): Question | undefined {
   const labels: string[] = [];
-  let rest = question;
+  let rest = query.subarray(DNS_HEADER_BYTES);
   while (rest.length > 0 && rest.readUInt8() > 0) {
     const end = 1 + rest.readUInt8();
     labels.push(rest.toString("latin1", 1, end));
@@ -53,6 +69,8 @@ function outsideNameOf(question: Buffer): string | undefined {
   }
 
   const name = labels.join(".").toLowerCase();
-  const asksForAddress = rest.length >= 3 && rest.readUInt16BE(1) === DNS_TYPE_A;
-  return asksForAddress && HOST_NAME.test(name) && !CLUSTER_NAME.test(name) ? name : undefined;
+  if (rest.length < QUESTION_END_BYTES || !HOST_NAME.test(name)) return undefined;
+
+  const endOffset = query.length - rest.length + QUESTION_END_BYTES;
+  return { name, asksForAddress: rest.readUInt16BE(1) === DNS_TYPE_A, endOffset };
 }

@@ -70,7 +70,7 @@ async function claimWorkFolder({ runId, workDir }: RunContext): Promise<() => Pr
 /** Runs a drill's machines without Docker, in Linux namespaces nested in those of this process (isolation.ts). */
 export async function processSubstrate(options: SubstrateOptions): Promise<Substrate> {
   return createSubstrate({ engine: null, absentCapabilities: capabilitiesNotInNamespaces() }, options, async () => {
-    const bridge = await openBridge(options.run, options.recorder);
+    const bridge = await openBridge(options);
     const newSlot = ({ addresses = {}, name }: MachineOptions): Slot => {
       const { address, network, attach } = bridge.newPort(addresses[name], Object.values(addresses));
       return { address, network, boot: async (machine) => bootMachine({ ...machine, attach }) };

@@ -1,7 +1,6 @@
 /** The machines' network: addresses, partitions, packet loss and bandwidth limits. */
-import { DrillError, type RunContext } from "../../../core/index.ts";
-import type { Recorder } from "../../../ledger/index.ts";
-import { refuseRequests } from "../external-network/refuse-requests.ts";
+import { DrillError } from "../../../core/index.ts";
+import { watchBridge, type BridgeOptions } from "../external-network/watch-bridge.ts";
 import { identityOf, isAlive, readProc } from "../process/labelled-processes.ts";
 import { runOnHost } from "../process/paths.ts";
 import type { PartitionMode, Impairment, NodeNetwork } from "../substrate.ts";
@@ -35,7 +34,7 @@ interface Switch extends AsyncDisposable {
 }
 
 /** Creates the bridge that connects the machines. @throws DrillError `environment` if that fails. */
-export async function openBridge(run: RunContext, recorder: Recorder): Promise<Switch> {
+export async function openBridge(options: BridgeOptions): Promise<Switch> {
   await using cleanup = new AsyncDisposableStack();
   // The bridge lives in the drill's network namespace, hidden from the host.
   await ip(
@@ -47,14 +46,7 @@ export async function openBridge(run: RunContext, recorder: Recorder): Promise<S
   cleanup.defer(async () => ip([], `link del ${BRIDGE_NAME}`));
 
   // This bridge needs no firewall, because the drill's network namespace has no other link.
-  cleanup.use(
-    await refuseRequests({
-      run,
-      recorder,
-      device: BRIDGE_NAME,
-      isAllowed: ({ address }) => address === HARNESS_ADDRESS,
-    }),
-  );
+  cleanup.use(await watchBridge({ device: BRIDGE_NAME, harnessAddress: HARNESS_ADDRESS }, options));
 
   let machineCount = 0;
   const newPort = (address?: string, givenAddresses: readonly string[] = []): SwitchPort => {
