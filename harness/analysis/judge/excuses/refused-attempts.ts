@@ -46,7 +46,9 @@ export function describeRefusedCall({ command, resource }: RefusedCall): string 
   const change = CHANGE_BY_RESOURCE[resource];
   const reason = `Drillbook refused \`${command}\`, because it would ${change} of the computer that runs the drill.`;
   const fix =
-    resource === "modules" ? "Run it on that computer before the drill, or skip it." : "Skip it in the drill.";
+    resource === "modules"
+      ? "If it loads a module, run it on that computer first. Otherwise, skip it."
+      : "Skip it in the drill.";
   return `${reason} ${fix}`;
 }
 
