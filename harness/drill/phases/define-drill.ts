@@ -4,6 +4,7 @@ import {
   definePlatform,
   hasFeature,
   nodeNamesOf,
+  refuseUnfitForInstall,
   withSmallDisk,
   workerNamesOf,
   type Platform,
@@ -196,6 +197,8 @@ function expectsFailedUpgrade({ expected }: DrillDefinition): boolean {
 
 function refuseContradictions(definition: DrillDefinition, fault: Fault): void {
   const { allowOutside, application, backup, cluster: platform, objectives, recoveryPoint } = definition;
+
+  refuseUnfitForInstall(platform, definition);
 
   const nodeNames = [...nodeNamesOf(platform), ...workerNamesOf(platform)];
   const unknownNode = fault.nodes?.find((node) => !nodeNames.includes(node));

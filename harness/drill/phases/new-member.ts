@@ -56,5 +56,6 @@ export async function tryNewMember(ctx: PhaseContext, keepCluster: boolean): Pro
 /** False for a distribution such as k3s, whose own program has etcd built in. */
 function runsStoreAsService({ platform }: Drill): boolean {
   const isService = hasFeature(platform, "services") && !hasFeature(platform, "containers");
-  return isService && hasFeature(platform, "keys") && storeOf(platform).program in platform.programs;
+  const hasOwnProgram = storeOf(platform).program in platform.programs || platform.site?.install !== undefined;
+  return isService && hasFeature(platform, "keys") && hasOwnProgram;
 }

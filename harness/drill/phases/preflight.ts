@@ -11,6 +11,7 @@ import { makeAuthority, storeOf, type CliSyntax } from "../../sandbox/store/inde
 import { runAndCaptureOutput, inspectK6Script } from "../../sandbox/programs/index.ts";
 import { prepareK6Environment, type LoadScript } from "../workload/index.ts";
 import type { Drill } from "./drill.ts";
+import type { InstalledPrograms } from "./installed-programs.ts";
 import type { PhaseContext } from "./stage.ts";
 
 /** Limits the rounds of `--help` calls. Validation needs one round per subcommand level and one for the flags. */
@@ -24,20 +25,23 @@ interface PreflightOptions extends Pick<PhaseContext, "ledger" | "run"> {
 
 /**
  * Checks the runbook's commands against each program's `--help` output, and records that output.
+ * @param installed the running machines' own programs, for a site with `install`. Default: the host's copies.
  * @returns false if the runbook uses an unknown command, in which case the drill must stop.
  * @throws the run's abort reason.
  */
 export async function validateCommands(
   drill: Drill,
   { control, ledger, programs, run, runbook }: PreflightOptions,
+  installed?: InstalledPrograms,
 ): Promise<boolean> {
   if (runbook === null || (control.kind !== "none" && control.kind !== "recovery-only")) return true;
 
-  const cliSyntax = checkableSyntaxOf(drill.platform);
+  const cliSyntax = installed?.cliSyntax ?? checkableSyntaxOf(drill.platform);
   const runbookCommands = { steps: stepsOf(runbook).length, commands: readRunbookCommands(runbook, cliSyntax) };
   const entries = await fetchHelpTexts(runbookCommands, cliSyntax, programs, {
     nowMs: () => run.clock.nowMs(),
     signal: run.signal,
+    ask: installed?.ask,
   });
 
   for (const entry of entries) ledger.record(entry);
@@ -71,12 +75,19 @@ export async function refuseUnknownFlags(
   if (unknown.length > 0) throw badInput(unknown.map(({ text }) => `flags: ${text}`).join("\n"));
 }
 
+interface HelpOptions {
+  readonly nowMs: () => number;
+  readonly signal: AbortSignal;
+  /** Runs a program elsewhere. Default: it runs on the host, from its path. */
+  readonly ask?: InstalledPrograms["ask"] | undefined;
+}
+
 /** Fetches `--help` output until every command can be validated. @returns the commands and the help texts. */
 export async function fetchHelpTexts(
   runbookCommands: Pick<RunbookCommandsEntry, "commands" | "steps">,
   cliSyntax: CliSyntax,
   programPaths: Readonly<Record<string, string>>,
-  { nowMs, signal }: { readonly nowMs: () => number; readonly signal: AbortSignal },
+  { ask, nowMs, signal }: HelpOptions,
 ): Promise<readonly LedgerEntry[]> {
   const programs = Object.entries(cliSyntax.programs).map(([name, style]) => ({ name, style }));
   const entries: LedgerEntry[] = [{ kind: "runbook-commands", atMs: nowMs(), programs, ...runbookCommands }];
@@ -86,7 +97,7 @@ export async function fetchHelpTexts(
     if (pendingHelpCalls.length === 0) break;
 
     const helpEntryPromises = pendingHelpCalls.map(async ({ program, args }): Promise<ProgramHelpEntry> => {
-      const programOutput = await runAndCaptureOutput(programPaths[program], args, signal);
+      const programOutput = await (ask?.(program, args) ?? runAndCaptureOutput(programPaths[program], args, signal));
       return { kind: "program-help", atMs: nowMs(), program, args, ...programOutput };
     });
     entries.push(...(await Promise.all(helpEntryPromises)));

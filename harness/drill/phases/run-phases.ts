@@ -31,6 +31,7 @@ import { assertSteadyBeforeFault } from "./convergence.ts";
 import type { Drill } from "./drill.ts";
 import { chooseLeader, injectFault, type InjectedFault } from "./inject.ts";
 import { DependencyWatch } from "./missing-dependencies.ts";
+import { installedProgramsOf } from "./installed-programs.ts";
 import { tryNewMember } from "./new-member.ts";
 import { QuorumWatcher } from "./quorum-watch.ts";
 import { startObservers } from "./observers.ts";
@@ -111,11 +112,15 @@ function flattenErrors(error: unknown): readonly unknown[] {
 /** The steps of docs/explanation/verdicts.md. The supervisor does the eighth: it applies the checks to the ledger. */
 async function runPhasesInOrder(drill: Drill, options: RunPhasesOptions): Promise<void> {
   enterPhase(options, "preflight");
-  if (!(await validateCommands(drill, options))) return;
+  // The programs of a site's installer exist only on its machines.
+  const isInstalled = drill.platform.site?.install !== undefined;
+  if (!isInstalled && !(await validateCommands(drill, options))) return;
 
   // 1. Start a cluster, wait until it is steady, and ask its machines for what the runbook needs.
   await using cleanup = new AsyncDisposableStack();
   const ctx = await provision(drill, options, cleanup);
+  if (isInstalled && !(await validateCommands(drill, options, installedProgramsOf(ctx)))) return;
+
   await reachSteadyState(ctx, options);
   const clients = startClients(ctx, options);
 

@@ -1,8 +1,10 @@
 /** Finds the members of a site, with the options that vary a drill. */
-import { DrillError, type Site, type SiteHost } from "../../platform-api.ts";
+import { DrillError, type Member, type Site, type SiteHost } from "../../platform-api.ts";
 import type { ClusterNames } from "./default-site.ts";
 import { withFlags } from "./flags.ts";
+import { LAYOUT } from "./layout.ts";
 import { readMember, type EtcdMember } from "./member.ts";
+import type { EtcdOptions } from "./options.ts";
 import { refuseUnsupported } from "./refuse-unsupported.ts";
 
 /** A site with what its hosts' settings say. */
@@ -32,7 +34,8 @@ export function readEtcdSite(given: Site, flagsOf: (host: string) => readonly st
     const example = `${hosts[0]?.folder}/etc/systemd/system/etcd.service`;
     const problem = `${given.file}: no member's unit starts a program named etcd`;
     const limit = "A drill does not support etcd in a container, behind a script or under another name";
-    const fix = `Put etcd itself into the unit's ExecStart=, or add a unit such as ${example}`;
+    const alternative = given.install === undefined ? `, or add a unit such as ${example}` : "";
+    const fix = `Put etcd itself into the unit's ExecStart=${alternative}`;
     throw new DrillError("usage", "input", `${problem}. ${limit}. ${fix}.`);
   }
 
@@ -55,4 +58,32 @@ export function clusterOf({ memberByHost, site }: EtcdSite, memberCount?: number
   const members = candidates.slice(0, memberCount);
   const all = new Set([...withService, ...site.hosts].map(({ name }) => name));
   return { name: "etcd", members, spares: [...all].filter((name) => !members.includes(name)) };
+}
+
+/** How the members run, by their settings. */
+export function memberOf({ first, memberByHost }: EtcdSite, { authorityKey, diskBytes }: EtcdOptions): Member {
+  const { client, configFile, dataDir, peer, service, walDir } = first;
+  const pathsByNode = [...memberByHost].map(([name, member]) => [
+    name,
+    { dataDir: member.dataDir, walDir: member.walDir, configFile: member.configFile },
+  ]);
+  const hasOneDataDir = memberByHost.values().every((member) => member.dataDir === dataDir);
+
+  return {
+    runsAs: { service: service.name },
+    dataDir,
+    walDir,
+    configFile,
+    pathsByNode: Object.fromEntries(pathsByNode),
+    ports: { client: client.port, peer: peer.port },
+    tls: { client: client.hasTls, peer: peer.hasTls },
+    pki: { authorities: authorityKey === "with-members" ? [LAYOUT.authority] : [], certificates: [] },
+    disk: hasOneDataDir || diskBytes !== undefined ? { path: dataDir, bytes: diskBytes } : undefined,
+  };
+}
+
+/** The longest of the members' election timeouts. */
+export function electionTimeoutMsOf({ memberByHost }: EtcdSite): number {
+  const timeouts = [...memberByHost.values()].map(({ service }) => Number(service.settings["election-timeout"]) || 0);
+  return Math.max(1000, ...timeouts);
 }

@@ -1,21 +1,14 @@
 /** etcd under systemd. */
-import {
-  definePlatform,
-  DrillError,
-  type Member,
-  type Platform,
-  type SetupContext,
-  type Site,
-} from "../../platform-api.ts";
+import { definePlatform, DrillError, type Platform, type SetupContext, type Site } from "../../platform-api.ts";
 import { folderOfCaller, numberedNames } from "../shared.ts";
-import { platformBeforeInstall } from "./before-install.ts";
 import { defaultSite, type ClusterNames } from "./default-site.ts";
-import { clusterOf, readEtcdSite, type EtcdSite } from "./etcd-site.ts";
+import { clusterOf, electionTimeoutMsOf, memberOf, readEtcdSite } from "./etcd-site.ts";
+import { etcdOnInstalledSite } from "./installed.ts";
 import { LAYOUT } from "./layout.ts";
 import type { EtcdMember } from "./member.ts";
 import { checkMemberFlags, parseEtcdOptions, type EtcdOptions } from "./options.ts";
 import { filesOf, installHost, removeUnusedAccount } from "./prepare-host.ts";
-import { realTimeDirectivesOf } from "./real-time.ts";
+import { overrideAllRealTimePriorities, realTimeDirectivesOf } from "./real-time.ts";
 import { setUpEtcd } from "./setup.ts";
 import { switchToNextVersion } from "./upgrade.ts";
 
@@ -31,7 +24,7 @@ const MAX_BYTES_IN_DEFAULT_QUOTA = 1.7e9;
  */
 export function etcd(input: EtcdOptions = {}): Platform {
   const { site: ownSite, ...options } = parseEtcdOptions(input, folderOfCaller());
-  if (ownSite?.install !== undefined) return platformBeforeInstall(ownSite, options);
+  if (ownSite?.install !== undefined) return etcdOnInstalledSite(ownSite, options);
 
   const { flags = [], memberFlags = {} } = options;
   const flagsOf = (node: string): readonly string[] => [...flags, ...(memberFlags[node] ?? [])];
@@ -51,6 +44,7 @@ export function etcd(input: EtcdOptions = {}): Platform {
     );
   }
 
+  const hasBaseImage = site.baseImage !== undefined;
   const etcdFlags = [...new Set([...memberByHost.keys()].flatMap(flagsOf))];
   const siteInRun = (context: SetupContext): Site => {
     const addressOf = (host: string): string => context.node(host).address;
@@ -67,16 +61,21 @@ export function etcd(input: EtcdOptions = {}): Platform {
     site,
     addresses: addressesOf(site),
     secondCluster: secondCluster && { name: secondCluster.name, members: secondCluster.members },
-    member: memberOf(declared, options),
+    member: {
+      ...memberOf(declared, options),
+      upgrade: async (node) => switchToNextVersion(node, memberByHost.get(node.name) ?? first),
+    },
     programs: programsOf(options, site),
     standIns: ownSite !== undefined && etcdFlags.length > 0 ? [`the site's settings with ${etcdFlags.join(" ")}`] : [],
     notApplied: [...new Set(memberByHost.values().flatMap(realTimeDirectivesOf))],
     etcdFlags,
     files: [...filesOf(declared), ...(options.authorityKey === "with-members" ? [LAYOUT.authorityKey] : [])],
-    electionTimeoutMs: longestElectionTimeoutMs(declared),
+    electionTimeoutMs: electionTimeoutMsOf(declared),
     data: options.data ?? {},
-    install: async (node) => installHost(node, declared),
+    // On a base image, a replacement stays blank, and only the first machines get etcd and its account.
+    install: async (node) => (hasBaseImage ? overrideAllRealTimePriorities(node) : installHost(node, declared)),
     setup: async (context) => {
+      if (hasBaseImage) await Promise.all(context.nodes.map(async (node) => installHost(node, declared)));
       await removeUnusedAccount(context.workstation, site, first);
 
       const quotaFlags = ownSite === undefined ? quotaFlagsFor(context.dataBytes, first) : [];
@@ -101,28 +100,6 @@ function addressesOf({ hosts }: Site): Platform["addresses"] {
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-function memberOf({ first, memberByHost }: EtcdSite, { authorityKey, diskBytes }: EtcdOptions): Member {
-  const { client, configFile, dataDir, peer, service, walDir } = first;
-  const pathsByNode = [...memberByHost].map(([name, member]) => [
-    name,
-    { dataDir: member.dataDir, walDir: member.walDir, configFile: member.configFile },
-  ]);
-  const hasOneDataDir = memberByHost.values().every((member) => member.dataDir === dataDir);
-
-  return {
-    runsAs: { service: service.name },
-    dataDir,
-    walDir,
-    configFile,
-    pathsByNode: Object.fromEntries(pathsByNode),
-    ports: { client: client.port, peer: peer.port },
-    tls: { client: client.hasTls, peer: peer.hasTls },
-    pki: { authorities: authorityKey === "with-members" ? [LAYOUT.authority] : [], certificates: [] },
-    disk: hasOneDataDir || diskBytes !== undefined ? { path: dataDir, bytes: diskBytes } : undefined,
-    upgrade: async (node) => switchToNextVersion(node, memberByHost.get(node.name) ?? first),
-  };
-}
-
 function programsOf(options: EtcdOptions, { versions }: Site): Platform["programs"] {
   const { extraVersions = [], image, version = image === undefined ? versions.etcd : undefined } = options;
   const programs: Record<string, Platform["programs"][string]> = {
@@ -135,11 +112,6 @@ function programsOf(options: EtcdOptions, { versions }: Site): Platform["program
   if (version !== undefined) programs["etcd"] = { version };
   for (const extra of extraVersions) programs[`etcd@${extra}`] = "built-in";
   return programs;
-}
-
-function longestElectionTimeoutMs({ memberByHost }: EtcdSite): number {
-  const timeouts = [...memberByHost.values()].map(({ service }) => Number(service.settings["election-timeout"]) || 0);
-  return Math.max(1000, ...timeouts);
 }
 
 function quotaFlagsFor(dataBytes: number, { service }: EtcdMember): readonly string[] {

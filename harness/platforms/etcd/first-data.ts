@@ -12,6 +12,7 @@ export interface PlacedMember extends EtcdMember {
 
 const FOUND_MEMBER = new URL("found-member.sh", import.meta.url);
 const START_SNAPSHOT = "/var/start.db";
+const STAGING_DIRECTORY = "restored";
 const PEER_SETTINGS = ["listen-peer-urls", "peer-auto-tls", "peer-cert-file", "peer-key-file", "peer-trusted-ca-file"];
 
 /** @param snapshot the backup on this computer that the members start from. */
@@ -21,9 +22,38 @@ export async function prepareFirstData(members: readonly PlacedMember[], snapsho
   if (snapshot === undefined) {
     await foundCluster(members);
   } else {
-    await restoreSnapshot(members, snapshot);
+    await restoreSnapshot(members, snapshot, "etcdutl");
   }
 
+  await giveDataToService(members);
+}
+
+/**
+ * Stops installed members, and replaces their data with a snapshot.
+ * @param tool the path of the program that restores it.
+ */
+export async function replaceData(members: readonly PlacedMember[], snapshot: string, tool: string): Promise<void> {
+  const removeData = async ({ dataDir, node, service, walDir }: PlacedMember): Promise<void> => {
+    await node.run(commandLineOf(["systemctl", "stop", service.name]));
+
+    // The data directory may be a mount point, and may hold other files of the installer.
+    const directories = walDir === undefined ? [`${dataDir}/member`] : [`${dataDir}/member`, walDir];
+    await node.run(commandLineOf(["rm", "-rf", ...directories]));
+  };
+  await Promise.all(members.map(removeData));
+
+  // The tool refuses a directory that has files, or in etcd 3.4 one that exists.
+  const staged = members.map((member) => ({ ...member, dataDir: `${member.dataDir}/${STAGING_DIRECTORY}` }));
+  await restoreSnapshot(staged, snapshot, tool);
+
+  for (const { dataDir, node } of members) {
+    const staging = `${dataDir}/${STAGING_DIRECTORY}`;
+    await node.run(`${commandLineOf(["mv", `${staging}/member`, dataDir])}\n${commandLineOf(["rmdir", staging])}`);
+  }
+  await giveDataToService(members);
+}
+
+async function giveDataToService(members: readonly PlacedMember[]): Promise<void> {
   await Promise.all(
     members.map(async ({ dataDir, group, node, user, walDir = dataDir }) =>
       node.run(commandLineOf(["chown", "-R", `${user}:${group}`, dataDir, walDir])),
@@ -79,9 +109,9 @@ async function foundCluster(members: readonly PlacedMember[]): Promise<void> {
   await Promise.all(members.map(async ({ node }) => node.run(commandFromFile(FOUND_MEMBER, { args: ["stop"] }))));
 }
 
-async function restoreSnapshot(members: readonly PlacedMember[], snapshot: string): Promise<void> {
+async function restoreSnapshot(members: readonly PlacedMember[], snapshot: string, tool: string): Promise<void> {
   const restoreOn = async (member: PlacedMember): Promise<void> => {
-    const restore = ["etcdutl", "snapshot", "restore", START_SNAPSHOT, "--skip-hash-check"];
+    const restore = [tool, "snapshot", "restore", START_SNAPSHOT, "--skip-hash-check"];
 
     await member.node.copy(snapshot, START_SNAPSHOT);
     await member.node.run(commandLineOf([...restore, ...membershipFlags(member, members)]), { timeout: "20m" });

@@ -84,8 +84,8 @@ export function listIn({ settings }: SiteService, setting: string): readonly str
 }
 
 /** All that leads to the host from another machine. */
-export function namesOf({ address, aliases, name }: SiteHost): readonly string[] {
-  return [name, ...aliases, ...(address === undefined ? [] : [address])];
+export function namesOf({ address, aliases, installedNames = [], name }: SiteHost): readonly string[] {
+  return [name, ...aliases, ...installedNames, ...(address === undefined ? [] : [address])];
 }
 
 /** The URL at which a drill reaches a listener. */

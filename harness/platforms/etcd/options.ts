@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { loadSite, parseOptions, type Site } from "../../platform-api.ts";
+import { DrillError, loadSite, parseOptions, type Site } from "../../platform-api.ts";
 import { DISK_BYTES_SCHEMA, fileIn, MEMBER_COUNT_SCHEMA, SPARE_COUNT_SCHEMA } from "../shared.ts";
 
 /** The options of `etcd()`. Paths on the host are relative to the calling file. */
@@ -58,6 +58,9 @@ export interface EtcdOptions {
   readonly memberFlags?: Readonly<Record<string, readonly string[]>>;
 }
 
+/** The options that a site with `install` may have. Any other would change something that the installer makes. */
+const OPTIONS_BESIDE_INSTALL = new Set<string>(["data", "diskBytes"] satisfies (keyof EtcdOptions)[]);
+
 const OWN_FLAG_PREFIXES = ["--name", "--data-dir", "--config-file", "--initial-adv", "--initial-clu"];
 const OWN_FLAG_SUFFIXES = ["-client-urls", "-peer-urls", "cert-file", "key-file", "ca-file", "client-cert-auth"];
 
@@ -97,7 +100,19 @@ export function parseEtcdOptions(input: EtcdOptions, folder: string): Omit<EtcdO
   });
 
   if (site === undefined) return options;
-  return { ...options, site: typeof site === "string" ? loadSite(site, folder) : site };
+
+  const loadedSite = typeof site === "string" ? loadSite(site, folder) : site;
+  refuseOptionsBesideInstall(options, loadedSite);
+  return { ...options, site: loadedSite };
+}
+
+function refuseOptionsBesideInstall(options: EtcdOptions, { install: [installer] = [] }: Site): void {
+  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  const [name] = given.find(([option]) => !OPTIONS_BESIDE_INSTALL.has(option)) ?? [];
+  if (installer === undefined || name === undefined) return;
+
+  const fix = "Remove this option, and set it in your installer's variables";
+  throw new DrillError("usage", "input", `etcd: ${name}: the installer at ${installer.place} decides this. ${fix}.`);
 }
 
 /** @throws DrillError `usage` if flags are given for a node that does not exist. */

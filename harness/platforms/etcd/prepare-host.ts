@@ -19,7 +19,7 @@ export async function installHost(node: Machine, { first, memberByHost, site }: 
   const { group, user } = member;
 
   await removeUnusedAccount(node, site, member);
-  if (!BUILT_IN_ACCOUNTS.has(user) || !BUILT_IN_ACCOUNTS.has(group)) {
+  if (site.baseImage !== undefined || !BUILT_IN_ACCOUNTS.has(user) || !BUILT_IN_ACCOUNTS.has(group)) {
     await node.run(commandFromFile(new URL("add-account.sh", import.meta.url), { args: [user, group] }));
   }
   await placePrograms(node, host, member);
@@ -27,11 +27,11 @@ export async function installHost(node: Machine, { first, memberByHost, site }: 
 }
 
 /**
- * Every machine starts with a user and a group `etcd`. If the site has none, they would let `chown etcd` succeed in a
+ * Without a base image, every machine starts with a user and a group `etcd`. If the site has none, they would let `chown etcd` succeed in a
  * drill although it fails on the real hosts.
  */
 export async function removeUnusedAccount(machine: Machine, site: Site, { group, user }: EtcdMember): Promise<void> {
-  if (user === "etcd" || "etcd" in site.users) return;
+  if (site.baseImage !== undefined || user === "etcd" || "etcd" in site.users) return;
 
   // Without subordinate IDs, the user is an alias of root, and userdel refuses a user who has processes.
   const files = group === "etcd" ? "/etc/passwd" : "/etc/passwd /etc/group";

@@ -22,3 +22,8 @@ export async function overrideRealTimePriority(node: Machine, member: EtcdMember
 
   await node.write(`${UNIT_DIRECTORY}/${member.service.name}.service.d/zzz-normal-priority.conf`, DROP_IN);
 }
+
+/** For a blank machine, on which an installer or a runbook may give etcd's unit any name. */
+export async function overrideAllRealTimePriorities(node: Machine): Promise<void> {
+  await node.write(`${UNIT_DIRECTORY}/service.d/zzz-normal-priority.conf`, DROP_IN);
+}

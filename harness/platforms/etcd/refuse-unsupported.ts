@@ -4,20 +4,17 @@ import type { Site } from "../../platform-api.ts";
 import { isLoopbackUrl, refusal, type EtcdMember } from "./member.ts";
 
 const NO_DISCOVERY = "the drill has no discovery service";
-const NO_REVOCATION = "the drill's CA has no revocation list";
 
 /** Settings that must be off, each with the reason. */
 const UNSUPPORTED_SETTINGS = {
-  "auto-tls": "the drill's clients trust only certificates of its CA",
-  "client-crl-file": NO_REVOCATION,
-  "crl-file": NO_REVOCATION,
-  "peer-crl-file": NO_REVOCATION,
+  "auto-tls": "the drill's clients trust only certificates of a CA",
   discovery: NO_DISCOVERY,
   "discovery-endpoints": NO_DISCOVERY,
   "discovery-srv": NO_DISCOVERY,
   "force-new-cluster": "each start would drop the other members",
   proxy: "a proxy is not a cluster member",
 };
+const REVOCATION_SETTINGS = ["client-crl-file", "crl-file", "peer-crl-file"];
 const OFF = /^(?:|0|f|false|off)$/i;
 
 /** Values of a unit's keys, each with the reason. */
@@ -36,8 +33,8 @@ export function refuseUnsupported(members: readonly EtcdMember[], site: Site): v
     const [problem] = [
       ...loopbackProblems(member, members),
       ...settingProblems(member),
-      ...unitProblems(member, site),
-      ...programProblems(member),
+      ...unitProblems(member),
+      ...(site.install === undefined ? problemsOfCopiedHost(member, site) : []),
       ...pathProblems(member),
       ...differences(member, members),
     ];
@@ -65,23 +62,39 @@ function* settingProblems({ client, peer, service: { settings } }: EtcdMember): 
     if (!OFF.test(settings[setting] ?? "")) yield `a drill cannot run etcd with ${setting}: ${reason}.`;
   }
 
-  if (settings["auth-token"]?.includes("key=")) {
-    yield "a drill cannot run etcd with auth-token: Drillbook does not generate JWT signing keys.";
-  }
   if (client.hasTls && !settings["cert-file"]) yield "etcd serves clients by https, and has no cert-file.";
 
   const hasPeerCertificate = Boolean(settings["peer-cert-file"]) || !OFF.test(settings["peer-auto-tls"] ?? "");
   if (peer.hasTls && !hasPeerCertificate) yield "etcd serves peers by https, and has no peer-cert-file.";
 }
 
-function* unitProblems({ host, service: { directives, name } }: EtcdMember, site: Site): Generator<string> {
+function* unitProblems({ service: { directives, name } }: EtcdMember): Generator<string> {
   if (name.includes("@")) yield `a drill cannot run the template ${name}.service. Give the unit a plain name.`;
 
   for (const { key, reason, value } of UNSUPPORTED_DIRECTIVES) {
     const given = directives[key]?.at(-1);
     if (given !== undefined && value.test(given)) yield `a drill cannot run a unit with ${key}=${given}: ${reason}.`;
   }
+}
 
+/** Lists what a member needs, but what neither its host's files nor Drillbook provide. An installer brings all that. */
+function* problemsOfCopiedHost(member: EtcdMember, site: Site): Generator<string> {
+  yield* generatedFileProblems(member);
+  yield* missingUnitProblems(member, site);
+  yield* programProblems(member);
+}
+
+function* generatedFileProblems({ service: { settings } }: EtcdMember): Generator<string> {
+  for (const setting of REVOCATION_SETTINGS) {
+    if (settings[setting]) yield `a drill cannot run etcd with ${setting}: the drill's CA has no revocation list.`;
+  }
+
+  if (settings["auth-token"]?.includes("key=")) {
+    yield "a drill cannot run etcd with auth-token: Drillbook does not generate JWT signing keys.";
+  }
+}
+
+function* missingUnitProblems({ host, service: { directives } }: EtcdMember, site: Site): Generator<string> {
   const known = new Set([
     ...Object.keys(host.files).map((path) => posix.basename(path)),
     ...site.stubs.map((stub) => stub.name),

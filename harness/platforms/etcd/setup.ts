@@ -89,7 +89,7 @@ async function writeAuthority(members: readonly PlacedMember[], { certificate, k
 }
 
 /** Starts a member only once the previous one has its WAL. Members that start together block each other for 1 s. */
-async function startMembers(members: readonly PlacedMember[]): Promise<void> {
+export async function startMembers(members: readonly PlacedMember[]): Promise<void> {
   for (const member of members) {
     const { dataDir, node, service, walDir = `${dataDir}/member/wal` } = member;
     const start = `systemctl start --no-block ${commandLineOf([service.name])}`;

@@ -32,11 +32,11 @@ export interface StartDataOptions {
  * if the disk is too small.
  */
 export async function prepareStartData(request: StartDataRequest, options: StartDataOptions): Promise<CheckedData> {
-  const { gigabytes = 0, snapshot, takesSnapshot } = request;
+  const { gigabytes = 0, isFilledAfterStart, snapshot, takesSnapshot } = request;
   if (snapshot !== undefined) return openStartBackup(snapshot, request, options);
 
   requireRoom(gigabytes * 1e9, request);
-  if (!takesSnapshot || gigabytes === 0) return { gigabytes };
+  if (!takesSnapshot || isFilledAfterStart || gigabytes === 0) return { gigabytes };
 
   const { etcd } = options;
   if (etcd === undefined) throw badInput("To generate data, the platform needs etcd among its programs.");
@@ -53,7 +53,7 @@ async function openStartBackup(
 
   const file = basename(snapshot);
   const backup = await openBackup(snapshot, snapshot, cleanup);
-  const problems = problemsOf(backup, etcd?.version);
+  const problems = problemsOf(backup, request.installedVersion ?? etcd?.version);
   if (problems.length > 0) throw badInput(`${file}: ${problems.join(" ")} Nothing was started.`);
 
   const { ageMs, path, sizeBytes, timeSource } = backup;

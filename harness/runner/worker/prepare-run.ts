@@ -2,7 +2,7 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { definePlatform, withSnapFiles, withVersions } from "../../sandbox/cluster/index.ts";
+import { definePlatform, refuseUnfitForInstall, withSnapFiles, withVersions } from "../../sandbox/cluster/index.ts";
 import {
   badInput,
   warningList,
@@ -64,7 +64,10 @@ interface LoadedRunbook extends Pick<PreparedRun, "drill" | "original"> {
  * script or an unusable runbook.
  */
 export async function prepareRun(request: RunRequest): Promise<PreparedRun> {
-  const loadedDrill = withRequestedUpgrade(withRequestedData(await loadDrill(request.drill), request), request);
+  const drillWithData = withRequestedData(await loadDrill(request.drill), request);
+  refuseUnfitForInstall(drillWithData.platform, { checkUpgrade: request.upgrade, versions: request.with });
+
+  const loadedDrill = withRequestedUpgrade(drillWithData, request);
   refuseDataForNewCluster(loadedDrill);
 
   const platform = withVersions(withSnapFiles(loadedDrill.platform, request.with), request.with);

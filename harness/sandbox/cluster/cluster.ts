@@ -1,6 +1,6 @@
 import type { EntryOf } from "../../ledger/index.ts";
 import type { MachineDriver, ShellProcess } from "../machine/index.ts";
-import type { ClusterNode, Credentials, RoleBinding, StoreConnection } from "../store/index.ts";
+import type { ClusterNode, Credentials, KeyPair, RoleBinding, StoreConnection } from "../store/index.ts";
 import type { DeployedManifest } from "./manifests.ts";
 import type { MemberStarts } from "./member-starts.ts";
 import type { Member } from "./platform.ts";
@@ -21,6 +21,8 @@ export interface Cluster extends StoreConnection {
   readonly memberCredentials?: Credentials | undefined;
   /** Where the certificates are, if the platform says so. @internal */
   readonly pki?: Member["pki"];
+  /** The CAs whose keys the site's installer has left on any machine. @internal */
+  readonly authorities?: readonly KeyPair[] | undefined;
   /** Reboots the member's machine, or else restarts the member. Does not wait until it accepts requests again. */
   restart(node: string): Promise<void>;
   /**

@@ -27,7 +27,8 @@ import { mayHash } from "./start-data.ts";
 /** The timeout for a graceful stop. An API server waits up to a minute for open requests. */
 const STOP_TIMEOUT_MS = 75_000;
 
-const NO_CREDENTIALS: Credentials = { authority: "", certificate: "", key: "" };
+/** For members without TLS. */
+export const NO_CREDENTIALS: Credentials = { authority: "", certificate: "", key: "" };
 
 /** A platform whose `setup` has run. */
 interface StartedPlatform extends NodeRequest {
@@ -69,6 +70,7 @@ export async function connect(group: NodeGroup, started: StartedPlatform): Promi
     workstation,
     memberCredentials: member.tls?.client === false ? undefined : findCredentials(platform.store, access),
     pki: member.pki,
+    authorities: platform.site?.installation?.authorities,
     contents: comparableContents ?? ownKeys(connection, run),
     isFatalLogLine: (line) =>
       connection.isFatalLogLine(line) || (member.fatal !== undefined && line.search(member.fatal) >= 0),

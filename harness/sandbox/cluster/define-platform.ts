@@ -2,6 +2,7 @@ import { badInput, parseInput, unknownName } from "../../core/index.ts";
 import { STORES } from "../store/index.ts";
 import { PLATFORM_SCHEMA } from "./platform-schema.ts";
 import type { Platform } from "./platform.ts";
+import { refuseUnfitSite } from "./site/refuse-unfit.ts";
 import { refuseStubsOfPlatform } from "./site/stubs.ts";
 
 /**
@@ -15,6 +16,7 @@ export function definePlatform(platform: Platform): Platform {
   const [problem] = problemsOf(platform);
   if (problem !== undefined) throw badInput(`definePlatform: ${problem}`);
 
+  refuseUnfitSite(platform);
   refuseStubsOfPlatform(platform);
   return platform;
 }

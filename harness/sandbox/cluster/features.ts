@@ -18,21 +18,26 @@ export const PLATFORM_FEATURES = {
   kubeadm: "a kubeadm control plane",
   shop: "the namespace shop, as on kind() and on microk8s() with API servers",
   "small-disk": "a small data disk at the same path on all members",
-  pki: 'the key of the CA on its members (authorityKey: "with-members")',
+  pki: 'the key of the CA on its members (authorityKey: "with-members"), or on any machine of a site with install',
 } as const;
 
 /** Something that a fault needs from its platform. It follows from the platform's `store` and `member`. */
 export type PlatformFeature = keyof typeof PLATFORM_FEATURES;
 
-export function featuresOf({ member, store, workloadKind = "keys" }: Platform): readonly PlatformFeature[] {
+export function featuresOf({ member, site, store, workloadKind = "keys" }: Platform): readonly PlatformFeature[] {
   const features = [store, ...featuresOfMember(member)];
 
   if (workloadKind === "keys") features.push("keys");
   if (workloadKind === "objects" && "staticPod" in member.runsAs) features.push("kubeadm", "shop");
   if (workloadKind === "objects" && "service" in member.runsAs && member.apiServer) features.push("shop");
   if (member.disk !== undefined) features.push("small-disk");
-  if (member.pki?.authorities.length) features.push("pki");
+  if (member.pki?.authorities.length || mayHaveInstalledAuthority(site)) features.push("pki");
   return features;
+}
+
+/** Before the install, nobody knows whether the installer leaves the key of its CA on a machine. */
+function mayHaveInstalledAuthority(site: Platform["site"]): boolean {
+  return site?.install !== undefined && site.installation?.authorities.length !== 0;
 }
 
 function featuresOfMember({ runsAs }: Member): readonly PlatformFeature[] {

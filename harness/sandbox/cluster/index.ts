@@ -13,6 +13,7 @@ export { commandLineOn, createShell, startCommand, type ShellCall } from "./shel
 export type * from "./platform.ts";
 export * from "./requirements.ts";
 export { captureInstallation } from "./site/capture-installation.ts";
+export { refuseUnfitForInstall } from "./site/refuse-unfit.ts";
 export { stubsDownloadedOn, stubsRunOn } from "./site/stubs.ts";
 export { replacedAddressesOf } from "./site/with-site.ts";
 export type { DeployedManifest } from "./manifests.ts";

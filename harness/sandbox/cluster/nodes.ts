@@ -1,5 +1,5 @@
 /** Code shared by the members' execution modes, such as services and static pods. See the files `on-*.ts`. */
-import type { RunContext } from "../../core/index.ts";
+import { unique, type RunContext } from "../../core/index.ts";
 import type { EntryOf, Recorder } from "../../ledger/index.ts";
 import type { Machine, MachineDriver, NodeDriver, ShellProcess, StartListener, Substrate } from "../machine/index.ts";
 import type { UnpackedSnap } from "../programs/index.ts";
@@ -96,7 +96,7 @@ export function clusterNode(
     ...machineOf(machine, run, peerUrl),
     clientUrl,
     initialRole: members.includes(machine.name) ? "member" : "spare",
-    aliases: siteHost?.aliases,
+    aliases: siteHost && unique([...siteHost.aliases, ...(siteHost.installedNames ?? [])]),
     siteAddress: siteHost?.address === machine.address ? undefined : siteHost?.address,
     dataDir,
     walDir,

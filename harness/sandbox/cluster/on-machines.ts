@@ -32,7 +32,13 @@ export async function onMachines(request: NodeRequest): Promise<Nodes> {
 
 function machineOptionsOf(name: string, { platform, programs, snaps = [] }: NodeRequest): MachineOptions {
   const readOnlyFolders = Object.fromEntries(snaps.map((snap) => [`/snap/${snap.name}/x1`, snap.folder]));
-  return { name, programs, readOnlyFolders, addresses: platform.addresses, files: platform.files };
+  const ownPrograms = platform.site?.install === undefined ? programs : withHiddenEtcdctl(programs);
+  return { name, programs: ownPrograms, readOnlyFolders, addresses: platform.addresses, files: platform.files };
+}
+
+/** If an installer leaves no etcdctl, Drillbook's own commands get one. A runbook must not find that one by its name. */
+function withHiddenEtcdctl({ etcdctl, ...others }: MachineOptions["programs"]): MachineOptions["programs"] {
+  return etcdctl === undefined ? others : { ...others, "drillbook-etcdctl": etcdctl };
 }
 
 /** Prepares one machine at a time. In parallel, RKE's image builds stalled the harness for up to 0.6 s. */

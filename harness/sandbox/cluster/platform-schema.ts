@@ -150,6 +150,7 @@ export const PLATFORM_SCHEMA: z.ZodType = z
     data: z.strictObject({ snapshot: path, gigabytes: z.number().nonnegative() }).partial(),
     snap: z.strictObject({ name, snap: path, base: path }),
     withSnap: FUNCTION_SCHEMA,
+    onceInstalled: FUNCTION_SCHEMA,
     install: FUNCTION_SCHEMA,
     setup: FUNCTION_SCHEMA,
     inventory: FUNCTION_SCHEMA,

@@ -76,6 +76,11 @@ export interface Platform {
    * Default: those flags are refused.
    */
   readonly withSnap?: ((platform: Platform, files: SnapFiles) => Platform) | undefined;
+  /**
+   * Returns the platform for a site whose `install` has run, as `etcd()` does. Default: a site with `install` is refused.
+   * @throws DrillError `usage` if a drill cannot run what was installed.
+   */
+  readonly onceInstalled?: ((site: Site) => Platform) | undefined;
   /** Prepares an empty machine, as your base image would. Runs before `setup`, and on each replacement machine. */
   readonly install?: ((node: Machine) => Promise<unknown>) | undefined;
   /** Configures and starts the members. Drillbook then waits until they are healthy. If it throws, the run is broken. */

@@ -2,6 +2,7 @@
 import { DrillError, formatMs, waitUntil, type RunContext } from "../../core/index.ts";
 import { recorderOfSecondCluster, type Recorder } from "../../ledger/index.ts";
 import {
+  generatedKeyCountFor,
   initialMembersOf,
   kubernetesVersionIn,
   recordNode,
@@ -35,6 +36,7 @@ import { startDataBytes } from "./start-data.ts";
 import { timeStartPart } from "./start-parts.ts";
 
 const START_TIMEOUT_MS = 30_000;
+const STATUS_TIMEOUT_MS = 1000;
 
 /** Creates the nodes and starts a member on each. Does not wait until the cluster is healthy. */
 export async function startCluster(platform: Platform, options: ClusterStartOptions): Promise<Cluster> {
@@ -58,6 +60,7 @@ export async function startCluster(platform: Platform, options: ClusterStartOpti
   const cluster = cleanup.use(await connect(firstGroup, started));
   const secondCluster = secondGroup === undefined ? null : cleanup.use(await connect(secondGroup, started));
   await addGeneratedObjects(cluster, request);
+  await addGeneratedKeys(cluster, request);
 
   const { inventory } = platform;
   const resources = cleanup.move();
@@ -115,6 +118,22 @@ async function addGeneratedObjects({ callApi }: Pick<Cluster, "callApi">, reques
 
   const call = callApi.bind(undefined, platform.members[0] ?? "");
   await timeStartPart(request, "data", async () => generateObjects(call, count, run));
+}
+
+/** Other clusters start from a generated snapshot, which here would replace what the installer has written to etcd. */
+async function addGeneratedKeys(cluster: Cluster, request: NodeRequest): Promise<void> {
+  const { platform, run } = request;
+  const count = generatedKeyCountFor(platform.data?.gigabytes ?? 0);
+  if (platform.site?.install === undefined || count === 0) return;
+
+  const [node = ""] = platform.members;
+  const hasLeader = async (): Promise<boolean> =>
+    (await cluster.status(node, { timeoutMs: STATUS_TIMEOUT_MS })).leaderId !== null;
+
+  await timeStartPart(request, "data", async () => {
+    await waitUntil(run, START_TIMEOUT_MS, hasLeader);
+    await cluster.contents?.writeGenerated?.(node, count);
+  });
 }
 
 /** Asks the member's API server or, if it has none, that of the cluster in which it runs. */

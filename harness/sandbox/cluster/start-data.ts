@@ -14,6 +14,10 @@ export interface StartDataRequest extends StartData {
   readonly machines: number;
   /** False on kubeadm, where the data is generated through the API server. */
   readonly takesSnapshot: boolean;
+  /** Whether generated keys are written to the running cluster, so that it needs no generated snapshot. */
+  readonly isFilledAfterStart?: boolean;
+  /** The version of the etcd that a site's installer has left. */
+  readonly installedVersion?: string | undefined;
   readonly limit?: DataLimit | undefined;
 }
 
@@ -33,11 +37,18 @@ export function startDataBytes({ gigabytes, snapshot }: StartData = {}): number 
 
 /** Undefined if the platform takes no start data. */
 export function startDataRequestOf(platform: Platform): StartDataRequest | undefined {
-  const { data, members, spares = [] } = platform;
+  const { data, members, site, spares = [] } = platform;
   if (data === undefined) return undefined;
 
   const takesSnapshot = !("staticPod" in platform.member.runsAs);
-  return { ...data, takesSnapshot, machines: members.length + spares.length, limit: lowestLimitOf(platform) };
+  return {
+    ...data,
+    takesSnapshot,
+    isFilledAfterStart: site?.install !== undefined,
+    installedVersion: site?.installation && site.versions.etcd,
+    machines: members.length + spares.length,
+    limit: lowestLimitOf(platform),
+  };
 }
 
 function lowestLimitOf(platform: Platform): DataLimit | undefined {
@@ -52,7 +63,8 @@ function lowestLimitOf(platform: Platform): DataLimit | undefined {
   } else if (site?.folder !== undefined) {
     for (const { settings } of site.hosts.flatMap((host) => findService(host, storeOf(platform).program) ?? [])) {
       const bytes = Number(settings["quota-backend-bytes"]) || DEFAULT_QUOTA_BYTES;
-      const setting = `your site's quota of ${formatBytes(bytes)}, for example with --quota-backend-bytes in flags`;
+      const how = site.install === undefined ? "with --quota-backend-bytes in flags" : "in your installer's variables";
+      const setting = `your site's quota of ${formatBytes(bytes)}, for example ${how}`;
 
       // A negative quota turns it off.
       if (bytes > 0) limits.push({ bytes: bytes / QUOTA_MARGIN, setting });

@@ -67,6 +67,18 @@ export interface SiteInstaller {
 export interface SiteInstallation {
   /** The absolute path of the private folder with the captured site and the machines' disks. */
   readonly folder: string;
+  /** A certificate that the installer has left, and that the members accept from a client. Undefined without TLS. */
+  readonly client: (SiteKeyPair & { readonly authority: string }) | undefined;
+  /** The CAs of the members' certificates, if the installer has left their keys on a machine. */
+  readonly authorities: readonly SiteKeyPair[];
+  /** Copies of the installer's `etcdctl` and `etcdutl` on the host, by name. Run them only on a test machine. */
+  readonly tools: Readonly<Record<string, string>>;
+}
+
+/** A certificate and its private key, as PEM. */
+export interface SiteKeyPair {
+  readonly certificate: string;
+  readonly key: string;
 }
 
 export interface SiteVersions {
@@ -82,6 +94,8 @@ export interface SiteHost {
   readonly address: string | undefined;
   /** Additional names that resolve to this host. */
   readonly aliases: readonly string[];
+  /** The names that the site's `install` has given the host in etcd's URLs. Drillbook does not make them resolve. */
+  readonly installedNames?: readonly string[] | undefined;
   /** Whether the host is a spare, which is configured but is not a cluster member when the drill starts. */
   readonly isSpare: boolean;
   /** Its role in Kubernetes. Default: `control-plane`. */

@@ -4,6 +4,7 @@ import type * as authority from "./authority.ts";
 export type { Authority, CertificateSubject, Credentials, KeyPair } from "./authority.ts";
 export { generatedKeyCountFor } from "./etcd/generated-keys.ts";
 export { clearGeneratedSnapshots, generatedSnapshot } from "./etcd/generated-snapshot.ts";
+export { isFatalLogLine as isFatalEtcdLogLine } from "./etcd/log.ts";
 export * from "./etcd/roles.ts";
 export * from "./kubernetes/kubeconfig.ts";
 export * from "./members.ts";

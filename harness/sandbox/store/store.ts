@@ -217,6 +217,8 @@ export interface Contents {
   write(node: string): Promise<void>;
   /** Lists what this member holds, a page at a time. */
   list(node: string): AsyncGenerator<Item>;
+  /** Writes this many generated keys to a running cluster. */
+  readonly writeGenerated?: (node: string, count: number) => Promise<void>;
   /** Compares this many generated keys, which `list` leaves out, with their values. Yields once for each page. */
   readonly checkGenerated?: (node: string, count: number) => AsyncGenerator<readonly DamagedKey[]>;
   readonly authentication?: (node: string) => Promise<Authentication>;

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { badInput, tryOr, unique } from "../../../core/index.ts";
 import type { Disk, Machine } from "../../machine/index.ts";
-import { baseNameOf, type SiteStub } from "../../site/index.ts";
+import { baseNameOf, STATED_PROGRAMS, type SiteStub } from "../../site/index.ts";
 import { makeAuthority } from "../../store/index.ts";
 import type { Platform } from "../platform.ts";
 import { appendTo } from "./append-to.ts";
@@ -42,6 +42,7 @@ export function refuseStubsOfPlatform({ member, name, programs, site }: Platform
   const isPlainService = "service" in runsAs && apiServer === undefined;
 
   const ownNames = Object.keys(programs);
+  if (site?.install !== undefined) ownNames.push(...STATED_PROGRAMS);
   if (!isPlainService) ownNames.push(...KUBERNETES_NAMES);
   if ("rclone" in programs) ownNames.push(...BUCKET_NAMES);
   if ("service" in runsAs) ownNames.push(runsAs.service);

@@ -33,6 +33,11 @@ export function captureScript(lookups: readonly Lookup[] = [], siteNames: readon
   return script.replace(/^main "\$@"/m, () => call);
 }
 
+/** The script that captures a drill's own machine. It withholds nothing, so never run it on a real host. */
+export function unfilteredCaptureScript(): string {
+  return readScript("describe-host.sh").replaceAll(/^source .+/gm, () => readScript("withhold-nothing.sh"));
+}
+
 function readScript(file: string): string {
   return readFileSync(new URL(file, import.meta.url), "utf8");
 }

@@ -85,7 +85,7 @@ export function hostOf(destination: string): string {
 }
 
 /** The names and addresses that the host's settings give it. */
-function ownHostsOf(answer: Answer): readonly string[] {
+export function ownHostsOf(answer: Answer): readonly string[] {
   if (answer.role === "control-plane") return [controlPlaneOf(answer).address ?? ""];
 
   // The files are written all the same, and loading the site then says what is wrong with them.

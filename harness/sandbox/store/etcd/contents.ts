@@ -6,7 +6,7 @@ import type { Authentication, Contents, ContentsWatchOptions } from "../store.ts
 import { hashValue } from "../members.ts";
 import type { Channel, Message, Rpc } from "./channel.ts";
 import { call } from "./call.ts";
-import { checkGeneratedKeys, GENERATED_PREFIX } from "./generated-keys.ts";
+import { checkGeneratedKeys, GENERATED_PREFIX, writeGeneratedKeys } from "./generated-keys.ts";
 import { RANGE_RESPONSE, RPC } from "./rpc.ts";
 import { prefixRange } from "./status.ts";
 import { watchRanges } from "./watch.ts";
@@ -47,6 +47,10 @@ export function etcdContents(channelTo: (node: string) => Channel): Contents {
       }
 
       for (const range of keyRanges()) yield* listRange(channel, range, ttlByLease);
+    },
+    writeGenerated: async (node, count) => {
+      using channel = channelTo(node);
+      await writeGeneratedKeys(channel, count);
     },
     checkGenerated: async function* (node, count) {
       using channel = channelTo(node);

@@ -1,5 +1,5 @@
 /** A fault that makes the cluster's certificates expire. */
-import type { X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:tls";
 import {
@@ -11,7 +11,7 @@ import {
 } from "../../../../sandbox/cluster/index.ts";
 import { commandFromFile, runTimeOf, waitUntil } from "../../../../core/index.ts";
 import type { Disk } from "../../../../sandbox/machine/index.ts";
-import { expiredCopy, type ClusterNode } from "../../../../sandbox/store/index.ts";
+import { expiredCopy, type ClusterNode, type KeyPair } from "../../../../sandbox/store/index.ts";
 import { defineFault } from "../../define-fault.ts";
 import { CLUSTER_DOWN } from "../../drill-defaults.ts";
 import { faultType } from "../../fault-type.ts";
@@ -80,19 +80,26 @@ export const expireCertificates = faultType(
   },
 );
 
-async function expireFiles(disk: Disk, files: readonly CertificateFile[], { nodes, pki }: Cluster): Promise<void> {
-  const authorities = nodes.flatMap((node) =>
-    readCertificates(node.disk, pki?.authorities ?? []).map((file) => ({ ...file, node })),
-  );
-
+async function expireFiles(disk: Disk, files: readonly CertificateFile[], cluster: Cluster): Promise<void> {
   for (const { certificate, path } of files) {
-    const issuer = authorities.find((authority) => certificate.verify(authority.certificate.publicKey));
+    const issuer = findIssuer(certificate, cluster);
     if (issuer === undefined) throw injectionError(`none of the platform's CAs has signed ${path}`);
 
-    const key = issuer.node.disk.readText(issuer.path.replace(/\.crt$/, ".key"));
-    const expired = await expiredCopy(certificate.toString(), { certificate: issuer.certificate.toString(), key });
+    const expired = await expiredCopy(certificate.toString(), issuer);
     await disk.write(path, withCertificate(disk.readText(path), expired));
   }
+}
+
+function findIssuer(certificate: X509Certificate, { authorities = [], nodes, pki }: Cluster): KeyPair | undefined {
+  for (const { disk } of nodes) {
+    const files = readCertificates(disk, pki?.authorities ?? []);
+    const file = files.find((authority) => certificate.verify(authority.certificate.publicKey));
+    if (file === undefined) continue;
+
+    return { certificate: file.certificate.toString(), key: disk.readText(file.path.replace(/\.crt$/, ".key")) };
+  }
+
+  return authorities.find((authority) => certificate.verify(new X509Certificate(authority.certificate).publicKey));
 }
 
 /** The kubelets come last, since they start no pod once they have read their own certificates. */
