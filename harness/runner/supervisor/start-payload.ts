@@ -21,7 +21,7 @@ export async function prepareStartPayload(
   session: Session,
   copies: DisposableStack,
 ): Promise<StartPayload> {
-  const { flags = [], nestedDocker, packages } = ready;
+  const { baseImage, flags = [], nestedDocker, packages } = ready;
   const signal = session.interrupts.graceful;
   const fetchOptions = { progress: session.events.info, status: session.events.status, signal };
 
@@ -35,7 +35,7 @@ export async function prepareStartPayload(
 
   // Images come first. Without them the drill is skipped, and minutes of building programs would be wasted.
   const hostSupport = await session.hostSupport(request.substrate);
-  const hostSetup = await hostSupport.prepare({ images, nestedDocker, packages, ...fetchOptions });
+  const hostSetup = await hostSupport.prepare({ baseImage, images, nestedDocker, packages, ...fetchOptions });
   const repositories = hostSetup.baseImage?.repositories ?? [];
   const downloads = ready.downloadRules && (await session.openDownloads({ ...ready.downloadRules, repositories }));
 

@@ -61,6 +61,8 @@ export type MessageFromWorker =
       readonly nestedDocker: boolean;
       /** The container images that the platform needs. */
       readonly images?: readonly string[];
+      /** The site's `baseImage`. */
+      readonly baseImage?: string | undefined;
       /** The site's Debian packages. */
       readonly packages?: readonly string[] | undefined;
       /** Set if the site has `baseImage`. */

@@ -141,7 +141,8 @@ function readyMessageOf(prepared: PreparedRun): MessageOf<"ready"> {
   const { load, runbookKind } = prepared;
   const { drill, runbook } = ownPartOf(prepared);
   const { platform } = drill;
-  const systemPrograms = request.substrate === "process" ? SYSTEM_PROGRAMS : [];
+  const baseImage = platform.site?.baseImage;
+  const systemPrograms = request.substrate === "process" && baseImage === undefined ? SYSTEM_PROGRAMS : [];
   const programs = [...systemPrograms, ...requiredPrograms(platform), ...demandedPrograms(drill, runbook)];
   if (load !== null) programs.push("k6");
   if (drill.checkUpgrade) programs.push(nextStoreProgram(platform));
@@ -152,6 +153,7 @@ function readyMessageOf(prepared: PreparedRun): MessageOf<"ready"> {
     load,
     versions: pinnedVersions(platform),
     ownPrograms: ownProgramsOf(platform),
+    baseImage,
     packages: platform.site?.packages,
     downloadRules: downloadRulesOf(platform.site),
     ansible: platform.site?.ansible,

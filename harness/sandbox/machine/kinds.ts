@@ -4,10 +4,9 @@ import type { EnvironmentRecord, PackageRecord, ProgramRecord } from "../../ledg
 import { capabilitiesNotInDocker, capabilitiesNotInNamespaces } from "./capabilities.ts";
 import type { EngineAddress } from "./containers/engine.ts";
 import { HostError } from "./host-error.ts";
-import type { SubstrateOptions } from "./namespaces/create-substrate.ts";
 import { detectIsolation, type WorkerIsolation } from "./process/isolation.ts";
 import { isOnSystemPath } from "./process/paths.ts";
-import type { BaseImage, Substrate, SubstrateKind } from "./substrate.ts";
+import type { BaseImage, Substrate, SubstrateKind, SubstrateOptions } from "./substrate.ts";
 
 /** What every machine needs besides the host's /usr. A container image brings its own. */
 export const SYSTEM_PROGRAMS: readonly string[] = ["sshd", "sudo", "dbus-daemon"];
@@ -80,7 +79,13 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   },
 };
 
-async function prepareNamespaces({ packages = [] }: PrepareOptions): Promise<HostSetup> {
+async function prepareNamespaces(options: PrepareOptions): Promise<HostSetup> {
+  const { baseImage, packages = [] } = options;
+  if (baseImage !== undefined) {
+    const { prepareBaseImage } = await import("./base-image/unpack-image.ts");
+    return { image: null, ...(await prepareBaseImage(baseImage, options)) };
+  }
+
   const { requireLocalPackages } = await import("../programs/index.ts");
   return { image: null, packages: await requireLocalPackages(packages) };
 }

@@ -17,14 +17,21 @@ export function shellDriver(): string {
 /** Sets the machine's variables. The ~/.bashrc of each user but root sources it. */
 export const VARIABLES_FILE = "/etc/.drillbook-variables";
 
+/** Sets root's variables on a machine whose ~/.bashrc is not Drillbook's to write. */
+export const ROOT_VARIABLES_FILE = "/root/.drillbook-variables";
+
 /** Gives these variables to shells that come through SSH. */
-export async function writeVariables(disk: Disk, environment: Readonly<Record<string, string>>): Promise<void> {
+export async function writeVariables(
+  disk: Disk,
+  environment: Readonly<Record<string, string>>,
+  fileOfRoot = "/root/.bashrc",
+): Promise<void> {
   const exportOf = ([name, value]: readonly [string, string]): string => `export ${name}=${shellQuote(value)}\n`;
   const scriptOf = (variables: readonly (readonly [string, string])[]): string =>
     `${variables.map(exportOf).join("")}unset $${UNSET_LIST_VARIABLE}\n`;
 
   const ofRoot = Object.entries(environment);
   const ofEveryone = ofRoot.filter(([name]) => name !== "HOME" && name !== "USER");
-  await disk.write("/root/.bashrc", scriptOf(ofRoot));
+  await disk.write(fileOfRoot, scriptOf(ofRoot));
   await disk.write(VARIABLES_FILE, scriptOf(ofEveryone));
 }

@@ -1,8 +1,10 @@
 /** The interface of a substrate, the backend that provides a drill's machines (Linux namespaces or Docker). */
+import type { RunContext } from "../../core/index.ts";
 import type { Actor, Recorder } from "../../ledger/index.ts";
 import type { AbsentCapability } from "./capabilities.ts";
 import type { DockerNetwork, EngineAddress } from "./containers/engine.ts";
 import type { Disk } from "./disk/disk.ts";
+import type { DownloadAccess } from "./external-network/download-access.ts";
 import type { StartListener } from "./process/process-start.ts";
 
 /** Where the machines run: in Linux namespaces on the host (`process`) or in Docker containers. */
@@ -28,6 +30,20 @@ export interface Substrate extends AsyncDisposable {
   saveDisks(folder: string): Promise<void>;
 }
 
+/** What a substrate needs to know about its run. */
+export interface SubstrateOptions {
+  readonly run: RunContext;
+  readonly recorder: Recorder;
+  /** Lets machines reach the host and its networks (capability `outside-network`). Default: false. */
+  readonly allowOutside?: boolean | undefined;
+  /** The image from which all machines boot. Default: none, and they use the host's /usr. */
+  readonly baseImage?: BaseImage | undefined;
+  /** A folder that `saveDisks` wrote. Each machine boots from a copy of its disk there, but a replacement is blank. */
+  readonly savedDisks?: string | undefined;
+  /** Lets the machines download through the command's proxy. Each new disk needs `trustDownloadProxy`. Default: no downloads. */
+  readonly downloads?: DownloadAccess | undefined;
+}
+
 /** The image from which a run's machines get their operating system. */
 export interface BaseImage {
   /** As the site names it, such as `debian:13`. */
@@ -36,6 +52,10 @@ export interface BaseImage {
   readonly id: string;
   /** The folder of the host that holds the image's unpacked root. Nothing may change it. */
   readonly folder: string;
+  /** The distribution's name, as in os-release(5). */
+  readonly os: string;
+  /** The version of its `python3`, such as `3.13`. */
+  readonly pythonVersion: string;
   /** The URLs of the image's own package repositories. */
   readonly repositories: readonly string[];
 }

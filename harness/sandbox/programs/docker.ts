@@ -3,7 +3,8 @@ import { hash, randomUUID } from "node:crypto";
 import { chmodSync, cpSync, globSync, mkdtempDisposableSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DrillError } from "../../core/index.ts";
+import { stripVTControlCharacters } from "node:util";
+import { DrillError, unique } from "../../core/index.ts";
 import { packBuildContext } from "./build-context.ts";
 import { trustedCertificates } from "./certificates.ts";
 import { runCommand, type CommandOptions, type CommandResult } from "./command.ts";
@@ -72,8 +73,19 @@ const IMITATION_PREFIX = "drillbook/imitation/";
 
 /** The name of an imitation of `image`. An imitation never takes the official name. */
 export function imitationOf(image: string): string {
-  const [nameAndTag] = image.split("@");
-  return `${IMITATION_PREFIX}${nameAndTag}`;
+  const [nameAndTag = ""] = image.split("@");
+  return `${IMITATION_PREFIX}${slimDebianOf(nameAndTag) ?? nameAndTag}`;
+}
+
+const DEBIAN_RELEASE_BY_VERSION: Readonly<Record<string, string>> = { 12: "bookworm", 13: "trixie" };
+
+/** `debian:trixie-slim` for `debian:13`, `debian:13.1-slim` or `debian:trixie`, which share one imitation. */
+export function slimDebianOf(image: string): string | undefined {
+  const [, versionOrRelease = ""] =
+    /^(?:docker\.io\/)?(?:library\/)?debian:(\w+)(?:\.\d+)?(?:-slim)?$/.exec(image) ?? [];
+  const release = DEBIAN_RELEASE_BY_VERSION[versionOrRelease] ?? versionOrRelease;
+
+  return Object.values(DEBIAN_RELEASE_BY_VERSION).includes(release) ? `debian:${release}-slim` : undefined;
 }
 
 export function isImitation(name: string): boolean {
@@ -160,6 +172,13 @@ export async function ensureImageBuilt(engine: DockerEngine, name: string, optio
   const lines = `${stdout}\n${stderr}`.split("\n").filter((line) => line.trim() !== "");
   const message = `docker build of ${folder} failed: ${lines.slice(-6).join("\n") || error}`;
   throw new DrillError("environment", "docker", message);
+}
+
+/** The lines of a failed build that start with `E:`, as apt's errors do, or else its last lines. */
+export function buildErrorsOf({ stderr, stdout }: CommandResult): readonly string[] {
+  // Docker's classic builder colours each write to stderr, also within a line.
+  const output = stripVTControlCharacters(`${stdout}\n${stderr}`);
+  return unique(output.match(/\bE: .+/g) ?? output.trim().split("\n").slice(-6));
 }
 
 interface BuildOnBase {

@@ -1,4 +1,5 @@
 /** Finds or builds external programs. */
+export { ensureMachineImage } from "./base-image.ts";
 export { certificateSettingsOf, trustedCertificates } from "./certificates.ts";
 export { outputOf, runCommand, runAndCaptureOutput, inspectK6Script } from "./command.ts";
 export {

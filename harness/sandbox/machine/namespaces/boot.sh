@@ -2,14 +2,16 @@
 # Mounts a machine's file systems, and then hands over to start-systemd.pl. It runs as PID 1 of new PID and mount
 # namespaces, with the harness's rights. So the machine's root user cannot undo these mounts.
 #
-# Usage: boot.sh DISK PROGRAMS LOCAL PRIVILEGED [MOUNT_POINT]... -- [READ_ONLY_FOLDER MOUNT_POINT]... -- COMMAND...
+# Usage: boot.sh DISK PROGRAMS LOCAL PRIVILEGED USR_LAYERS [MOUNT_POINT]... -- [READ_ONLY_FOLDER MOUNT_POINT]... -- COMMAND...
+# USR_LAYERS is empty, unless the machine comes from an image.
 set -eu
 
 disk=$1
 programs=$2
 local_folder=$3
 is_privileged=$4
-shift 4
+usr_layers=$5
+shift 5
 
 # Makes all mounts in a directory read-only.
 make_read_only() {
@@ -67,7 +69,11 @@ mount_usr_in_parts() {
   mount --rbind "$local_folder/usr" "$disk/usr"
 }
 
-mount_usr() {
+mount_usr_of_image() {
+  mount -t overlay -o "userxattr,lowerdir=$usr_layers,upperdir=$disk/usr,workdir=$local_folder/work" usr "$disk/usr"
+}
+
+mount_usr_of_host() {
   # The folder usr of the disk keeps the machine's own files, and so never the host's.
   if [[ -d $local_folder/usr-work ]]; then
     mount_overlay /usr "$disk/usr" 2>/dev/null || mount_usr_in_parts
@@ -151,18 +157,24 @@ hide_swap() {
   mount --bind "$local_folder/swaps" proc/swaps
 }
 
-# Here, a link on the disk would lead to the host. So copy only before the machine has ever run.
-is_first_boot=false
-if mkdir "$local_folder/empty" 2>/dev/null; then
-  is_first_boot=true
-  copy_etc
-fi
+# An overlay needs its two folders on one mount, so /usr comes before the disk is bound.
+if [[ -n $usr_layers ]]; then
+  mount_usr_of_image
+  mount --rbind "$disk" "$disk"
+  cd "$disk"
+else
+  # Here, a link on the disk would lead to the host. So copy only before the machine has ever run.
+  is_first_boot=false
+  if mkdir "$local_folder/empty" 2>/dev/null; then
+    is_first_boot=true
+    copy_etc
+  fi
 
-# An overlay needs its two folders on one mount, so this comes first.
-mount_usr
-mount --rbind "$disk" "$disk"
-cd "$disk"
-mount_usr_local
+  mount_usr_of_host
+  mount --rbind "$disk" "$disk"
+  cd "$disk"
+  mount_usr_local
+fi
 
 # A directory that is bound to itself cannot be renamed or removed, like the mount point of a disk.
 while [[ $1 != -- ]]; do

@@ -3,43 +3,29 @@ import { randomBytes } from "node:crypto";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DrillError, type RunContext } from "../../../core/index.ts";
-import type { Recorder } from "../../../ledger/index.ts";
 import { capabilitiesNotInNamespaces } from "../capabilities.ts";
 import { refuseCalls } from "../confinement/confinement.ts";
-import type { DownloadAccess } from "../external-network/download-access.ts";
 import { removeTree } from "../process/paths.ts";
-import type { BaseImage, MachineOptions, Substrate } from "../substrate.ts";
+import type { MachineOptions, Substrate, SubstrateOptions } from "../substrate.ts";
 import { bootMachine } from "./boot.ts";
 import { openRunCgroup } from "./group.ts";
 import { openMachines, type MachineBackend } from "./machines.ts";
 import type { Slot } from "./managed-machine.ts";
 import { openBridge } from "./network.ts";
 
-export interface SubstrateOptions {
-  readonly run: RunContext;
-  readonly recorder: Recorder;
-  /** Lets machines reach the host and its networks (capability `outside-network`). Default: false. */
-  readonly allowOutside?: boolean | undefined;
-  /** The image from which all machines boot. Default: none, and they use the host's /usr. */
-  readonly baseImage?: BaseImage | undefined;
-  /** A folder that `saveDisks` wrote. Each machine boots from a copy of its disk there, but a replacement is blank. */
-  readonly savedDisks?: string | undefined;
-  /** Lets the machines download through the command's proxy. Each new disk needs `trustDownloadProxy`. Default: no downloads. */
-  readonly downloads?: DownloadAccess | undefined;
-}
-
 /** Sets up what a run's machines need. Disposing stops them all and removes their work folder, but not the reports. */
 export async function createSubstrate(
   substrateFields: Pick<Substrate, "absentCapabilities" | "engine">,
-  { recorder, run }: SubstrateOptions,
+  options: SubstrateOptions,
   createHost: () => Promise<MachineBackend>,
 ): Promise<Substrate> {
+  const { recorder, run } = options;
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(await claimWorkFolder(run));
   const runCgroup = await openRunCgroup(run.runId, run.workDir, cleanup);
   cleanup.use(await refuseCalls(run, recorder));
   const host = cleanup.use(await createHost());
-  const machines = cleanup.use(await openMachines({ run, recorder, host, group: runCgroup }));
+  const machines = cleanup.use(await openMachines({ ...options, host, group: runCgroup }));
 
   const resources = cleanup.move();
   let disposal: Promise<void> | undefined;

@@ -38,8 +38,6 @@ const FOLDERS_TO_CREATE = [
   "/etc/pam.d",
   "/etc/ssh",
   "/etc/ssl/certs",
-  "/etc/systemd/journald.conf.d",
-  "/etc/systemd/system.conf.d",
   "/etc/systemd/system/multi-user.target.wants",
   "/etc/systemd/system/sysinit.target.wants",
   "/var/backups",
@@ -48,7 +46,6 @@ const FOLDERS_TO_CREATE = [
   "/var/empty",
   // Without this folder, Ansible's apt module tries for a minute to take the lock in it.
   "/var/lib/apt/lists/partial",
-  "/var/log/journal",
   "/var/spool",
   "/usr",
   "/run",
@@ -83,7 +80,7 @@ const BOOT_UNITS_BY_TARGET = {
 
 /** Whether a service is part of the operating system. */
 export function isSystemService(service: string): boolean {
-  return /^(systemd-.*|ldconfig|dbus|ssh|sessions|docker|drillbook-stub.*)$/.test(service);
+  return /^(systemd-.*|ldconfig|dbus(-broker)?|ssh|sshd(-keygen.*)?|sessions|docker|drillbook-stub.*)$/.test(service);
 }
 
 /** The name of the cgroup, below the machine's own cgroup, that holds the shell sessions. */
@@ -112,7 +109,7 @@ UsePAM no
 `;
 
 /** The ssh client's configuration. curve25519 halves the time to connect (0.14 s instead of 0.3 s). */
-const SSH_CONFIG = `Host *
+export const SSH_CONFIG: string = `Host *
   BatchMode yes
   ConnectTimeout 10
   KexAlgorithms curve25519-sha256
@@ -131,10 +128,11 @@ etcd:x:991:991::/var/lib/etcd:/usr/sbin/nologin
 const PAM_RULES = ["auth", "account", "password", "session"].map((kind) => `${kind} sufficient pam_permit.so\n`);
 
 /** Creates a root file system in an empty folder. */
-export async function populateDisk(disk: Disk, name: string, runId: string, key: SshKey): Promise<void> {
+export async function populateDisk(disk: Disk, name: string, key: SshKey): Promise<void> {
   await createFolders(disk);
   await createLinks(disk);
-  await writeConfiguration(disk, name, runId, key);
+  await writeConfiguration(disk);
+  await writeIdentity(disk, name, key);
   await installSessionsUnit(disk);
   await installSystemBus(disk);
 }
@@ -144,7 +142,6 @@ async function createFolders(disk: Disk): Promise<void> {
     await disk.makeFolder(folder);
   }
   await disk.makeFolder("/var/tmp", { mode: 0o1777 });
-  await disk.makeFolder("/root/.ssh", { mode: 0o700 });
 }
 
 async function createLinks(disk: Disk): Promise<void> {
@@ -173,7 +170,7 @@ async function writeAccounts(disk: Disk, file: string, entries: string): Promise
   await disk.write(file, `${entries}${systemEntries.join("\n")}\n`);
 }
 
-async function writeConfiguration(disk: Disk, name: string, runId: string, key: SshKey): Promise<void> {
+async function writeConfiguration(disk: Disk): Promise<void> {
   await Promise.all([
     writeAccounts(disk, "/etc/passwd", PASSWD_ENTRIES),
     writeAccounts(disk, "/etc/group", "root:x:0:\netcd:x:991:\n"),
@@ -181,25 +178,41 @@ async function writeConfiguration(disk: Disk, name: string, runId: string, key: 
     disk.write("/etc/sudoers", SUDOERS, 0o400),
 
     disk.write("/etc/nsswitch.conf", "passwd: files\ngroup: files\nhosts: files dns\n"),
-    disk.write("/etc/resolv.conf", `nameserver ${BLOCKED_NAME_SERVER}\nsearch .\n`),
-    disk.write("/etc/hostname", `${name}\n`),
     disk.write("/etc/fstab", ""),
-    disk.write("/etc/machine-id", `${crypto.randomUUID().replaceAll("-", "")}\n`),
     disk.write("/etc/pam.d/other", PAM_RULES.join("")),
 
     disk.write("/etc/systemd/system/ssh.service", SSH_UNIT),
-    // Turn off the journal's rate limit, which would drop log lines.
-    disk.write("/etc/systemd/journald.conf.d/all.conf", "[Journal]\nStorage=persistent\nRateLimitIntervalSec=0\n"),
-    disk.write("/etc/systemd/system.conf.d/run.conf", `[Manager]\nDefaultEnvironment=${RUN_LABEL_VARIABLE}=${runId}\n`),
-
     disk.write("/etc/ssh/sshd_config", `${SSHD_CONFIG}SetEnv PATH=${SYSTEM_PATH}\n`),
     disk.write("/etc/ssh/ssh_config", SSH_CONFIG),
+    disk.write("/root/.profile", ". ~/.bashrc\n"),
+  ]);
+}
+
+/** Gives a new machine its name, its id, its name server and the run's SSH key. */
+export async function writeIdentity(disk: Disk, name: string, key: SshKey): Promise<void> {
+  await disk.makeFolder("/root/.ssh", { mode: 0o700 });
+
+  await Promise.all([
+    disk.write("/etc/hostname", `${name}\n`),
+    disk.write("/etc/machine-id", `${crypto.randomUUID().replaceAll("-", "")}\n`),
+    disk.write("/etc/resolv.conf", `nameserver ${BLOCKED_NAME_SERVER}\nsearch .\n`),
+
     disk.write("/etc/ssh/ssh_host_ed25519_key", key.secret, 0o600),
     disk.write("/etc/ssh/ssh_known_hosts", `* ${key.public}`),
-    disk.write("/root/.profile", ". ~/.bashrc\n"),
     disk.write("/root/.ssh/id_ed25519", key.secret, 0o600),
     disk.write("/root/.ssh/authorized_keys", key.public, 0o600),
   ]);
+}
+
+/** Makes a disk's systemd label its services with the run's id, and keep every line that they log. */
+export async function joinRun(disk: Disk, runId: string): Promise<void> {
+  await disk.write(
+    "/etc/systemd/system.conf.d/run.conf",
+    `[Manager]\nDefaultEnvironment=${RUN_LABEL_VARIABLE}=${runId}\n`,
+  );
+
+  await disk.makeFolder("/var/log/journal");
+  await disk.write("/etc/systemd/journald.conf.d/all.conf", "[Journal]\nStorage=persistent\nRateLimitIntervalSec=0\n");
 }
 
 /** Gives a machine that is off an empty /tmp, as Debian, Ubuntu and Fedora do at boot. */

@@ -1,12 +1,22 @@
 /** Creates a run's machines, and removes them at its end. */
 import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DrillError, exec, type RunContext } from "../../../core/index.ts";
-import type { Recorder } from "../../../ledger/index.ts";
+import { DrillError, exec } from "../../../core/index.ts";
+import { openImageSystem } from "../base-image/image-system.ts";
+import { readSavedAddresses, restoreSshKey, saveMachines } from "../base-image/saved-disks.ts";
 import { runOnHost } from "../process/paths.ts";
 import { programText } from "../program-text.ts";
-import type { MachineDriver, MachineOptions, NodeDriver, NodeOptions, ShellProcess, Substrate } from "../substrate.ts";
+import type {
+  MachineDriver,
+  MachineOptions,
+  NodeDriver,
+  NodeOptions,
+  ShellProcess,
+  Substrate,
+  SubstrateOptions,
+} from "../substrate.ts";
 import type { SshKey } from "./disk.ts";
+import { HOST_SYSTEM } from "./host-system.ts";
 import { ManagedMachine, type Slot } from "./managed-machine.ts";
 import { SAFE_NAME_PATTERN } from "./programs.ts";
 
@@ -16,9 +26,7 @@ export interface MachineBackend extends AsyncDisposable {
   readonly network?: Substrate["network"];
 }
 
-export interface OpenMachinesOptions {
-  readonly run: RunContext;
-  readonly recorder: Recorder;
+export interface OpenMachinesOptions extends SubstrateOptions {
   readonly host: MachineBackend;
   /** The parent cgroup of all machines. */
   readonly group: string;
@@ -33,45 +41,60 @@ export interface Machines extends AsyncDisposable {
 }
 
 /** Prepares the SSH key and folders that a run's machines share. No machine is created yet. */
-export async function openMachines({ group, recorder, run, host }: OpenMachinesOptions): Promise<Machines> {
-  const key = await generateSshKey(run.workDir);
+export async function openMachines(options: OpenMachinesOptions): Promise<Machines> {
+  const { baseImage, downloads, group, host, recorder, run, savedDisks } = options;
+  const key = await provideSshKey(run.workDir, savedDisks);
+  const savedAddresses = savedDisks === undefined ? {} : await readSavedAddresses(savedDisks);
+  const system = baseImage === undefined ? HOST_SYSTEM : await openImageSystem(baseImage, run.workDir, savedDisks);
+
   const folder = join(run.workDir, "machines");
 
   const folderWithoutLinks = join(run.workDir, "machines-without-links");
   const mount = await mountWithoutLinks(folder, folderWithoutLinks);
 
   const addressByHost = new Map<string, string>();
-  const shared = { addressByHost, folder, folderWithoutLinks, group, key, recorder, run };
+  const shared = { addressByHost, downloads, folder, folderWithoutLinks, group, key, recorder, run, system };
   const managedMachines: ManagedMachine[] = [];
   let isClosed = false;
 
-  const createMachine = async (options: NodeOptions): Promise<ManagedMachine> => {
-    const { name } = options;
+  const createMachine = async (machineOptions: NodeOptions): Promise<ManagedMachine> => {
+    const { addresses, name } = machineOptions;
     if (isClosed) throw new DrillError("harness", "provision", "the run is being ended");
     if (!SAFE_NAME_PATTERN.test(name) || addressByHost.has(name)) {
       const message = `"${name}" cannot be the name of a machine, or is that of another one`;
       throw new DrillError("harness", "provision", message);
     }
 
-    const slot = host.newSlot(options);
+    const slot = host.newSlot({ ...machineOptions, addresses: { ...savedAddresses, ...addresses } });
     addressByHost.set(name, slot.address);
-    // Add the new machine to /etc/hosts on every existing machine.
+
+    // Saved machines know each other already, and their installer may have rewritten /etc/hosts.
+    const strangers = system.hasSavedDisk(name) ? [] : managedMachines;
     await Promise.all(
-      managedMachines.map(async ({ driver }) => driver.disk.append("/etc/hosts", `${slot.address} ${name}\n`)),
+      strangers.map(async ({ driver }) => driver.disk.append("/etc/hosts", `${slot.address} ${name}\n`)),
     );
 
-    const machine = new ManagedMachine(options, slot, shared);
+    const machine = new ManagedMachine(machineOptions, slot, shared);
     managedMachines.push(machine);
     await machine.install();
     return machine;
   };
 
   return {
-    createNode: async (options) => (await createMachine(options)).driver,
-    createWorkstation: async (options) => (await createMachine(options)).driver,
+    createNode: async (nodeOptions) => (await createMachine(nodeOptions)).driver,
+    createWorkstation: async (machineOptions) => (await createMachine(machineOptions)).driver,
     leftRunning: () => managedMachines.flatMap((machine) => machine.leftRunning()),
-    saveDisks: async () => {
-      throw new DrillError("harness", "install", "disks cannot be saved yet");
+    saveDisks: async (target) => {
+      if (baseImage === undefined || savedDisks !== undefined) {
+        throw new DrillError("harness", "install", "only machines that booted from a blank image can be saved");
+      }
+
+      isClosed = true;
+      const stopped = managedMachines.map(async (machine) => {
+        const { address, name } = machine.driver;
+        return { name, address, diskFolder: await machine.shutDown() };
+      });
+      await saveMachines(target, await Promise.all(stopped), run.workDir);
     },
     [Symbol.asyncDispose]: async () => {
       await using _mount = mount;
@@ -81,10 +104,15 @@ export async function openMachines({ group, recorder, run, host }: OpenMachinesO
   };
 }
 
-/** Generates the run's SSH key pair. */
-async function generateSshKey(workDir: string): Promise<SshKey> {
+/** Generates the run's SSH key pair, or takes the one that saved disks know. */
+async function provideSshKey(workDir: string, savedDisks: string | undefined): Promise<SshKey> {
   const file = join(workDir, "ssh-key");
-  await exec("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "drillbook", "-f", file]);
+  if (savedDisks === undefined) {
+    await exec("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", "drillbook", "-f", file]);
+  } else {
+    await restoreSshKey(savedDisks, workDir);
+  }
+
   return { secret: await readFile(file, "utf8"), public: await readFile(`${file}.pub`, "utf8") };
 }
 

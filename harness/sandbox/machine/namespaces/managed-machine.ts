@@ -1,10 +1,11 @@
 /** The life of one machine: it is installed, boots, is switched off, and may be deleted and replaced. */
 import { globSync, mkdirSync, readFileSync } from "node:fs";
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import {
   DrillError,
   exec,
+  formatMs,
   RUN_LABEL_VARIABLE,
   runSecrets,
   tryOr,
@@ -16,20 +17,23 @@ import { confinementFolderOf } from "../confinement/confinement.ts";
 import type { Disk } from "../disk/disk.ts";
 import { moveBetween, moveContentsBetween, openDisk } from "../disk/open-disk.ts";
 import { folderRoot, processRoot, type Root } from "../disk/resolve.ts";
-import { sendSignal, waitUntilSuspended } from "../process/labelled-processes.ts";
+import type { DownloadAccess } from "../external-network/download-access.ts";
+import { trustDownloadProxy } from "../external-network/trust-download-proxy.ts";
+import { identityOf, sendSignal, waitUntilSuspended } from "../process/labelled-processes.ts";
 import { SYSTEM_PATH } from "../process/paths.ts";
 import { readLogFrom, serviceLogPath } from "../process/process-log.ts";
-import { shellDriver, writeVariables } from "../shell-driver.ts";
+import { shellDriver } from "../shell-driver.ts";
 import { shellSession, type ShellConnection } from "../shell-session.ts";
 import { Shutdowns } from "../shutdowns.ts";
 import type { NodeDriver, NodeOptions, SessionOptions, ShellProcess, ShellSession } from "../substrate.ts";
 import type { BootedMachine, BootOptions } from "./boot.ts";
-import { emptyTmp, foldersInUsr, populateDisk, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
+import { emptyTmp, joinRun, SESSIONS_CGROUP, type SshKey } from "./disk.ts";
 import { enterMachinePrefix, sessionPrefix, startRootShell, type ShellTarget } from "./enter.ts";
 import { pidsInCgroup } from "./group.ts";
 import { rebootRequested } from "./journal.ts";
+import type { FilledDisk, MachineFolders, MachineSystem } from "./machine-system.ts";
 import type { SwitchPort } from "./network.ts";
-import { configureHelpers, copyMissingPrograms, linkPrograms } from "./programs.ts";
+import { copyMissingPrograms } from "./programs.ts";
 import { Services } from "./services.ts";
 import { mountDisk, type MountedDisk } from "./small-disk.ts";
 
@@ -54,6 +58,8 @@ interface Shared {
   readonly folderWithoutLinks: string;
   readonly addressByHost: ReadonlyMap<string, string>;
   readonly key: SshKey;
+  readonly system: MachineSystem;
+  readonly downloads: DownloadAccess | undefined;
 }
 
 interface RunningMachine extends BootedMachine {
@@ -63,6 +69,8 @@ interface RunningMachine extends BootedMachine {
 type Variables = Readonly<Record<string, string>>;
 
 const SERVICE_START_TIMEOUT_MS = 10_000;
+/** systemd's default timeout for a stop, twice. */
+const SHUTDOWN_TIMEOUT_MS = 180_000;
 const SHELL_ENVIRONMENT = { PATH: SYSTEM_PATH, HOME: "/root", USER: "root", LANG: "C.UTF-8", TERM: "dumb" };
 
 /** Disposing powers the machine off, cleans its logs and removes its disk. */
@@ -73,13 +81,12 @@ export class ManagedMachine implements AsyncDisposable {
   readonly #slot: Slot;
   readonly #shared: Shared;
   readonly #cgroup: string;
-  readonly #folders: Readonly<Record<"own" | "disk" | "programs" | "local" | "setAside", string>>;
+  readonly #folders: MachineFolders & { readonly setAside: string };
   /** The root without the machine's mounts. */
   readonly #storedRoot: Root;
   /** The same for the host's journalctl, which would follow a link in the journal's folder to the host. */
   readonly #journalRoot: Root;
   readonly #disk: Disk;
-  readonly #ownUsrFolders: readonly string[];
   readonly #environment: Record<string, string> = {};
   readonly #shells = new Set<ShellConnection>();
   readonly #mounts = new AsyncDisposableStack();
@@ -88,7 +95,7 @@ export class ManagedMachine implements AsyncDisposable {
   #running: RunningMachine | undefined;
   #ownReboot: Promise<void> | undefined;
   #smallDisk: MountedDisk | undefined;
-  #libraries: readonly string[] = [];
+  #filledDisk: FilledDisk = { programs: {}, readOnlyFolders: {} };
   #servicesAtPowerCut: readonly string[] = [];
   #isClosed = false;
 
@@ -97,7 +104,6 @@ export class ManagedMachine implements AsyncDisposable {
     this.#slot = slot;
     this.#shared = shared;
     this.#cgroup = join(shared.group, options.name);
-    this.#ownUsrFolders = foldersInUsr(options.files ?? []);
 
     const own = join(shared.folder, options.name);
     this.#folders = {
@@ -119,39 +125,63 @@ export class ManagedMachine implements AsyncDisposable {
   }
 
   /** Creates a new disk and boots from it. */
-  async install(): Promise<void> {
-    const { disk: smallDisk, name, programs } = this.#options;
-    const { addressByHost, key, run } = this.#shared;
+  async install({ isReplacement } = { isReplacement: false }): Promise<void> {
+    const { disk: smallDisk, name } = this.#options;
+    const { addressByHost, downloads, key, run, system } = this.#shared;
     if (this.#running !== undefined) {
       throw new DrillError("harness", "install", `${name} stands in the place of the new machine`);
     }
 
     // Synchronous, because the next machine adds itself to this one's /etc/hosts at once.
-    const { disk, local, setAside } = this.#folders;
-    for (const folder of [disk, setAside, join(local, "upper"), join(local, "work")]) {
+    const folders = this.#folders;
+    for (const folder of [folders.disk, folders.setAside, join(folders.local, "work")]) {
       mkdirSync(folder, { recursive: true });
     }
 
-    await populateDisk(this.#disk, name, run.runId, key);
-    const hostLines = [...addressByHost].map(([host, address]) => `${address} ${host}\n`);
-    await this.#disk.write("/etc/hosts", `127.0.0.1 localhost\n${hostLines.join("")}`);
-    await writeVariables(this.#disk, this.#environment);
-
-    // Without root, the overlay could not copy these folders from the host.
-    for (const folder of this.#ownUsrFolders) await this.#disk.makeFolder(folder);
-    if (this.#ownUsrFolders.length > 0) {
-      await mkdir(join(local, "usr-work"));
-      await writeFile(join(local, "own-usr"), `${this.#ownUsrFolders.join("\n")}\n`);
-    }
-
+    // This comes first, so that it does not hide the data of a saved disk.
     if (smallDisk !== undefined) {
       this.#smallDisk = this.#mounts.use(await mountDisk(this.#storedRoot, smallDisk));
     }
-    this.#libraries = await linkPrograms(this.#folders.programs, programs);
-    await configureHelpers(this.#disk, this.#libraries);
+    this.#filledDisk = await system.fillDisk({ ...this.#options, folders, disk: this.#disk, key, isReplacement });
 
-    await this.#boot();
-    await copyMissingPrograms(this.#disk, programs);
+    const isSaved = !isReplacement && system.hasSavedDisk(name);
+    if (!isSaved) {
+      const hostLines = [...addressByHost].map(([host, address]) => `${address} ${host}\n`);
+      await this.#disk.write("/etc/hosts", `127.0.0.1 localhost\n${hostLines.join("")}`);
+    }
+    await joinRun(this.#disk, run.runId);
+    await system.writeVariables(this.#disk, this.#environment);
+
+    // Only a fault replaces a machine. A saved disk starts its own services, and no runbook has caused that.
+    await this.#bootForLogin(isReplacement ? "fault" : "harness", isSaved ? ["multi-user.target"] : []);
+    await copyMissingPrograms(this.#disk, this.#filledDisk.programs);
+    if (downloads !== undefined && !isSaved) await trustDownloadProxy(this.#disk, downloads);
+  }
+
+  /**
+   * Stops the machine as `poweroff` does, for good.
+   * @returns the folder of its disk.
+   * @throws DrillError `environment` if it does not get that far.
+   */
+  async shutDown(): Promise<string> {
+    await this.#ownReboot;
+    this.#isClosed = true;
+
+    if (this.#running !== undefined) {
+      const { initPid, services } = this.#running;
+      services.attributeShellsTo("harness");
+      // The command may be killed before it can report its success.
+      await runAsRoot(initPid, ["systemctl", "start", "--no-block", "poweroff.target"]).catch(() => {});
+
+      const isOff = (): boolean => identityOf(initPid) === null;
+      if (!(await waitUntil(this.#shared.run, SHUTDOWN_TIMEOUT_MS, isOff))) {
+        const message = `${this.#options.name} had not shut down after ${formatMs(SHUTDOWN_TIMEOUT_MS)}`;
+        throw new DrillError("environment", "install", message);
+      }
+    }
+
+    await this.#switchOff("harness");
+    return this.#folders.disk;
   }
 
   /** Lists what was started from a shell or over ssh and still runs, as `NODE: PID COMMAND`. */
@@ -182,6 +212,7 @@ export class ManagedMachine implements AsyncDisposable {
   /** The driver is a plain object, since callers extend it by spreading. */
   #createDriver(): NodeDriver {
     const { name } = this.#options;
+    const { system } = this.#shared;
 
     return {
       name,
@@ -191,14 +222,14 @@ export class ManagedMachine implements AsyncDisposable {
       engine: () => this.#running?.engine ?? null,
 
       disk: this.#disk,
-      ownUsr: this.#ownUsrFolders.length > 0 ? openDisk(this.#storedRoot) : undefined,
+      ownUsr: system.hasWritableUsr(this.#options) ? openDisk(this.#storedRoot) : undefined,
       setAside: async (path, stashName) => this.#setAside(path, `/${stashName}`),
       moveBack: async (stashName, path) => this.#moveBack(`/${stashName}`, path),
 
       environment: this.#environment,
       export: async (variables) => {
         Object.assign(this.#environment, variables);
-        await writeVariables(this.#disk, this.#environment);
+        await system.writeVariables(this.#disk, this.#environment);
       },
       commandPrefix: (variables) => sessionPrefix(this.#shellTarget(), this.#shellEnvironment(variables)),
       openSession: async (variables, options) => this.#openSession(variables, options),
@@ -208,7 +239,7 @@ export class ManagedMachine implements AsyncDisposable {
         await this.#switchOff(actor);
         await this.#removeFolder();
       },
-      installMachine: async () => this.install(),
+      installMachine: async () => this.install({ isReplacement: true }),
       setPower: async (state, actor) => {
         if (state === "off") return this.#cutPower(actor);
         if (this.#running === undefined) return this.#restorePower(actor);
@@ -253,6 +284,22 @@ export class ManagedMachine implements AsyncDisposable {
     return this.#running;
   }
 
+  /**
+   * Boots, and waits until a user can log in.
+   * @param actor counts as the cause of the services' starts meanwhile.
+   * @param furtherUnits are waited for, too.
+   */
+  async #bootForLogin(actor: Actor, furtherUnits: readonly string[] = []): Promise<void> {
+    await this.#boot();
+
+    const units = [...this.#shared.system.awaitedUnits, ...furtherUnits];
+    if (units.length === 0) return;
+
+    const { services } = this.#requireRunning();
+    await using _starts = services.attributeShellsTo(actor);
+    await services.awaitUnits(units);
+  }
+
   async #boot(): Promise<void> {
     const { hasDocker = false, mounts = [], name, recorder = this.#shared.recorder } = this.#options;
     const { disk: diskFolder, local, programs } = this.#folders;
@@ -263,14 +310,15 @@ export class ManagedMachine implements AsyncDisposable {
     await mkdir(join(group, SESSIONS_CGROUP), { recursive: true });
     await emptyTmp(this.#disk);
 
-    const libraryFolders = Object.fromEntries(this.#libraries.map((folder) => [folder, folder]));
+    const { readOnlyFolders, usrLayers } = this.#filledDisk;
     const bootOptions = {
       name,
       runId: run.runId,
       confinementFolder: confinementFolderOf(run),
       diskFolder,
       group,
-      readOnlyFolders: { ...libraryFolders, ...this.#options.readOnlyFolders },
+      readOnlyFolders: { ...readOnlyFolders, ...this.#options.readOnlyFolders },
+      usrLayers,
       local,
       mounts,
       programs,
@@ -330,7 +378,7 @@ export class ManagedMachine implements AsyncDisposable {
   }
 
   async #restorePower(actor: Actor): Promise<void> {
-    await this.#boot();
+    await this.#bootForLogin(actor);
 
     const { services } = this.#requireRunning();
     await using _starts = services.attributeShellsTo(actor);
@@ -346,7 +394,7 @@ export class ManagedMachine implements AsyncDisposable {
     }
     await this.#switchOff("harness");
 
-    await this.#boot();
+    await this.#bootForLogin("harness");
     await using _starts = this.#requireRunning().services.attributeShellsTo("harness");
     await this.#requireRunning().services.awaitBoot(services);
   }

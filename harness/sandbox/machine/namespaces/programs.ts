@@ -1,7 +1,7 @@
 /** Installs a drill's programs in a machine's /usr/local. */
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { access, chmod, constants, copyFile, link, mkdir, symlink } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { DrillError } from "../../../core/index.ts";
 import type { Disk } from "../disk/disk.ts";
 
@@ -13,32 +13,35 @@ const SYSTEM_FOLDERS = new Set(["/usr/bin", "/usr/sbin", "/bin", "/sbin"]);
 
 /**
  * Links the programs into `folder`.
- * @returns the library folders to mount in the machine.
+ * @param mountPointOf says where the machine gets a folder of the host.
+ * @returns the library folders to mount in the machine, by their mount point.
  * @throws DrillError `environment` if a program is missing or not executable.
  */
 export async function linkPrograms(
   folder: string,
   programs: Readonly<Record<string, string>>,
-): Promise<readonly string[]> {
-  const libraryFolders = new Set<string>();
+  mountPointOf: (libraryFolder: string) => string,
+): Promise<Readonly<Record<string, string>>> {
+  const libraryFolders: Record<string, string> = {};
   await mkdir(join(folder, "bin"), { recursive: true });
 
   for (const [name, path] of Object.entries(programs)) {
     await requireProgram(name, path);
 
     const file = realpathSync(path);
-    const hasLibraries = existsSync(join(dirname(file), "libraries"));
-    if (hasLibraries) libraryFolders.add(dirname(file));
-
     const destination = join(folder, "bin", name);
-    if (hasLibraries || SYSTEM_FOLDERS.has(dirname(file))) {
+    if (existsSync(join(dirname(file), "libraries"))) {
+      const mountPoint = mountPointOf(dirname(file));
+      libraryFolders[mountPoint] = dirname(file);
+      await symlink(join(mountPoint, basename(file)), destination);
+    } else if (SYSTEM_FOLDERS.has(dirname(file))) {
       await symlink(file, destination);
     } else {
       await linkOrCopy(file, destination);
     }
   }
 
-  return [...libraryFolders];
+  return libraryFolders;
 }
 
 /** With Docker, a machine's /usr is that of an image, so a link to the host's program may lead nowhere. */

@@ -159,6 +159,16 @@ export class Services implements AsyncDisposable {
     if (missing !== undefined) throw new BootError(missing);
   }
 
+  /** Waits until the boot has no more job for these units. A member that lacks its quorum can hold one up, so not for long. */
+  async awaitUnits(units: readonly string[]): Promise<void> {
+    const { run, runAsRoot } = this.#options;
+    const listJobs = ["systemctl", "list-jobs", "--no-legend", ...units];
+
+    // The command fails while systemd is still loading its units.
+    const areStarted = async (): Promise<boolean> => (await runAsRoot(listJobs).catch(() => "unknown")).trim() === "";
+    await waitUntil(run, START_TIMEOUT_MS, areStarted, BOOT_POLL_MS);
+  }
+
   /** Signals all processes of a service. Does nothing if the service is not running. */
   signal(name: string, signal: NodeJS.Signals, actor: Actor): void {
     const service = this.#running.get(name);

@@ -1,5 +1,7 @@
 /** The host's state folder (`~/.local/state/drillbook`) and system commands. */
-import { accessSync, constants } from "node:fs";
+// Not execa, which takes long to load: every command imports this file.
+import { spawnSync } from "node:child_process";
+import { accessSync, constants, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -86,8 +88,21 @@ export async function removeTree(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true, maxRetries: 5, retryDelay: 20 }).catch(async (error: unknown) => {
     if (!["EACCES", "EPERM"].includes(codeOf(error))) throw error;
 
-    // After a crash, files of a machine's other users belong to subordinate ids. Only their root may remove them.
-    const command = [...WITH_SUBORDINATE_IDS, "rm", "-rf", "--one-file-system", "--", path];
-    await runOnHost("rm", command).catch(() => Promise.reject(error as Error));
+    await runOnHost("rm", removalAsRootOf(path)).catch(() => Promise.reject(error as Error));
   });
+}
+
+/** Like `removeTree`, for a folder to which no process writes any more. */
+export function removeTreeSync(path: string): void {
+  try {
+    rmSync(path, { recursive: true, force: true });
+  } catch (error) {
+    const [program = "", ...args] = removalAsRootOf(path);
+    if (spawnSync(program, args, { env: { PATH: SYSTEM_PATH } }).status !== 0) throw error;
+  }
+}
+
+/** The files of a machine's other users belong to subordinate ids. Only their root may remove them. */
+function removalAsRootOf(path: string): readonly string[] {
+  return [...WITH_SUBORDINATE_IDS, "rm", "-rf", "--one-file-system", "--", path];
 }

@@ -1,6 +1,6 @@
 /**
- * Folders for copies of a real backup, which must not outlast the process that made them. A second process removes them
- * if that one is killed. If both die, as in a power cut, a record in the state folder leads to the copies.
+ * Folders for copies of a real backup or of machines' disks, which must not outlast the process that made them. A second
+ * process removes them if that one is killed. If both die, as in a power cut, a record in the state folder leads to them.
  */
 // Not execa: the remover must outlive this process, and its pipe is handed on as a plain socket.
 import { spawn } from "node:child_process";
@@ -13,7 +13,7 @@ import { fileURLToPath } from "node:url";
 import { z } from "zod";
 import { tryOr } from "../../../core/index.ts";
 import { hostIdentity, identityOf, isAlive } from "./labelled-processes.ts";
-import { removeTree, stateFolder } from "./paths.ts";
+import { removeTree, removeTreeSync, stateFolder } from "./paths.ts";
 
 const REMOVER = fileURLToPath(new URL("remove-on-close.sh", import.meta.url));
 
@@ -43,7 +43,7 @@ export function privateFolder(parent: string = tmpdir()): PrivateFolder {
     pipe,
     [Symbol.dispose]: () => {
       // In this order, since rmSync stops silently at a file that the remover has taken first.
-      rmSync(path, { recursive: true, force: true });
+      removeTreeSync(path);
       pipe.destroy();
     },
   };
