@@ -38,7 +38,7 @@ export {
 } from "./code/copied-files.ts";
 export { runInstaller } from "./code/installer.ts";
 export { initWorkTree, prepareWorkstation, runSetup } from "./code/site-setup.ts";
-export { scriptsCalledBy, trackedFilesOf } from "./code/tracked-files.ts";
+export { scriptsCalledBy, trackedFileFilter, trackedFilesOf } from "./code/tracked-files.ts";
 export { openRunbook } from "./code/open.ts";
 export { installAnsiblePackages } from "./code/install-ansible.ts";
 export { checkPlaybooks } from "./code/playbook.ts";
@@ -52,7 +52,11 @@ export { allCallsOf, failureOf } from "./dependencies/failure.ts";
 export { isNegated, isPassive, suspectsOf, type Failure } from "./dependencies/suspects.ts";
 export { folderOf } from "./code/terminal.ts";
 export { dependenciesAtStop, listLiteralPaths, type NamedDependency } from "./dependencies/of-stop.ts";
-export { describeHowToAdd, describeMissingDependency } from "./dependencies/describe-missing-dependency.ts";
+export {
+  describeHowToAdd,
+  describeMissingDependency,
+  isUpToInstaller,
+} from "./dependencies/describe-missing-dependency.ts";
 export { siteEntryFor, type Gap } from "./dependencies/site-entries.ts";
 export { listDependencies } from "./dependencies/list-dependencies.ts";
 export {

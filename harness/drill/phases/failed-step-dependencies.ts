@@ -14,6 +14,7 @@ import {
   isNegated,
   isPassive,
   isShellScript,
+  isUpToInstaller,
   meansToCreate,
   suspectsOf,
   WORKSTATION_ROLE,
@@ -147,7 +148,8 @@ export class FailedStepDependencies {
 
   /** Whether it is missing only because the test machines differ from the user's. */
   #isGapOfMachines(dependency: Dependency): boolean {
-    const { contents, runbook } = this.#options;
+    const { contents, inventory, runbook } = this.#options;
+    if (isUpToInstaller(dependency, inventory)) return false;
     // No step can have been meant to create a device.
     if (isDevice(dependency)) return true;
 

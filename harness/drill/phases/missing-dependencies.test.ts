@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
 import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
+import { installedSiteFiles } from "../../../fixtures/sites/installed-site.ts";
 import { siteFiles } from "../../../fixtures/sites/site-files.ts";
 import { writeFiles } from "../../../fixtures/sites/write-files.ts";
 import { judge } from "../../analysis/judge/index.ts";
@@ -21,13 +22,16 @@ const OFF_PATH = ["executable /srv/kv/bin/etcdctl"];
 
 interface Setting {
   readonly on?: string;
+  /** Whether the site's own installer has built the machines. */
+  readonly isInstalled?: boolean;
   /** What the member answers. The workstation has only `COMMON` and etcdctl. */
   readonly answers?: readonly string[];
   readonly changes?: readonly { readonly node: string; readonly path: string }[];
 }
 
-async function survey(commands: string, { answers = [], changes = [], on = "n1" }: Setting = {}) {
-  const platform = etcd({ site: loadSite("site", writeFiles(siteFiles({ members: 1 }))) });
+async function survey(commands: string, { answers = [], changes = [], isInstalled, on = "n1" }: Setting = {}) {
+  const files = isInstalled ? installedSiteFiles({ names: ["n1"] }) : siteFiles({ members: 1 });
+  const platform = etcd({ site: loadSite("site", writeFiles(files)) });
   const roles = { preparation: [], recovery: ["failed"] };
   const env = { nodes: ["n1"], members: ["n1"], roles, inventory: inventoryOf(platform) };
   const source = sourceOf(`~~~sh\nsync\n${commands}\n~~~\n`, { steps: [{ block: "sync", on }] });
@@ -156,4 +160,29 @@ test.for([
   const { missing } = watch.withFindings(step) as StepEntry;
 
   expect((missing ?? "").includes("n1 never had /srv/copy/env")).toBe(isNamed);
+});
+
+test.for([
+  { command: "jq . /etc/hosts", exitCode: 127, outputTail: "bash: line 1: jq: command not found\n" },
+  { command: "sudo -u deploy sync", exitCode: 1, outputTail: "" },
+  { command: "systemctl start haproxy", exitCode: 5, outputTail: "" },
+  { command: "cat /etc/kv/env", exitCode: 1, outputTail: "" },
+])("excuses a stop at $command only if no installer has built the machines", async (stop) => {
+  const step = { kind: "step", status: "ran", node: "n1", ...stop } as StepEntry;
+  const answers = ["path /etc/hosts", "asked /etc/kv/env"];
+
+  const described = await survey(stop.command, { answers });
+  expect(described.entries).toHaveLength(1);
+
+  const installed = await survey(stop.command, { answers, isInstalled: true });
+  const { hint, missing, neverHad } = installed.watch.withFindings(step) as StepEntry;
+  expect(installed.entries).toEqual([]);
+  expect(neverHad).toBeUndefined();
+  expect(hint ?? missing).toContain("make your installer add it");
+});
+
+test("stops before the fault for a host that installed machines cannot reach", async () => {
+  const { entries } = await survey("ssh vault.example.com sync", { answers: ["program ssh"], isInstalled: true });
+
+  expect(entries).toMatchObject([{ kind: "missing-dependency", need: "host" }]);
 });

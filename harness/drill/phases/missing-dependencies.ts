@@ -12,6 +12,7 @@ import {
   describeMissingDependency,
   functionsIn,
   hintForCode,
+  isUpToInstaller,
   listLiteralPaths,
   siteEntryFor,
   WORKSTATION_ROLE,
@@ -156,8 +157,13 @@ export class DependencyWatch {
     return snippets.some(({ text }) => functionsIn(text).has(name));
   }
 
-  /** A program that the site marks as `absent` is missing in production, too. The drill shows what follows from that. */
+  /**
+   * What the site's installer leaves out, or the site marks as `absent`, is missing in production, too. The drill shows
+   * what follows from that.
+   */
   #isGap(use: LocatedDependency): boolean {
+    if (isUpToInstaller(use, this.#inventory)) return false;
+
     const machines = this.#machinesThatMiss(use);
     const hosts = use.kind === "program" ? (this.#ctx.drill.platform.site?.hosts ?? []) : [];
     const markedHosts = hosts.filter((host) => isMarkedAbsent(host, use.name));

@@ -57,10 +57,20 @@ interface Whereabouts {
   readonly foundAt: string | undefined;
 }
 
+const KINDS_ON_MACHINES: ReadonlySet<DependencyKind> = new Set(["program", "user", "unit", "file"]);
+
+/**
+ * Whether the site's installer decides if the machines have it. Then the real servers lack it too, and a step that needs
+ * it fails the runbook. No installer can give a drill's machines a device or a network.
+ */
+export function isUpToInstaller(dependency: Dependency, { hasInstaller }: Pick<Inventory, "hasInstaller">): boolean {
+  return hasInstaller === true && KINDS_ON_MACHINES.has(dependency.kind) && !isDevice(dependency);
+}
+
 /** Says what is missing, and how to correct the site or the runbook. */
 export function describeMissingDependency(
   dependency: Dependency & Pick<LocatedDependency, "form">,
-  inventory: Pick<Inventory, "origin" | "packagesOn">,
+  inventory: Pick<Inventory, "hasInstaller" | "origin" | "packagesOn">,
   whereabouts?: Whereabouts,
 ): { readonly message: string; readonly fix: string } {
   const { form, kind } = dependency;
@@ -85,14 +95,22 @@ export function describeMissingDependency(
   if (isPath(dependency)) return { message: `There is no ${name} on ${hosts}, but there is ${foundAt}.`, fix };
 
   const searcher = searchPath === "sudo" ? "sudo" : "the runbook's shell";
-  const howToFind =
-    searchPath === "sudo" || inventory.origin === "platform"
-      ? 'link it into /usr/local/bin in "setup"'
-      : `add ${posix.dirname(foundAt)} to "PATH" under the site's "variables"`;
+  const howToFind = describeHowToFind(foundAt, dependency, inventory);
   return {
     message: `"${name}" is at ${foundAt} on ${hosts}, which is not on the PATH of ${searcher}.`,
     fix: `If it is on that PATH in production, ${howToFind}. Otherwise, write the full path in the runbook.`,
   };
+}
+
+function describeHowToFind(
+  foundAt: string,
+  { searchPath }: Dependency,
+  { hasInstaller, origin }: Pick<Inventory, "hasInstaller" | "origin">,
+): string {
+  if (hasInstaller === true) return "make your installer put it there";
+  if (searchPath === "sudo" || origin === "platform") return 'link it into /usr/local/bin in "setup"';
+
+  return `add ${posix.dirname(foundAt)} to "PATH" under the site's "variables"`;
 }
 
 function messageOf({ kind, name }: Dependency): string {
@@ -116,12 +134,13 @@ function messageOf({ kind, name }: Dependency): string {
 /** Names the entry that would add a dependency. @param host the site's host that is missing it, if known. */
 export function describeHowToAdd(
   dependency: Dependency,
-  inventory: Pick<Inventory, "origin" | "packagesOn">,
+  inventory: Pick<Inventory, "hasInstaller" | "origin" | "packagesOn">,
   host?: string,
 ): string {
   const { kind, name } = dependency;
   const { origin } = inventory;
   if (kind === "repository") return adviceToListPackage(inventory);
+  if (isUpToInstaller(dependency, inventory)) return "make your installer add it";
   if (origin === "platform") return `update the platform: ${IN_PLATFORM[kind]}`;
 
   const answer = kind === "program" ? answerForProgram(name, inventory) : answerInSite({ ...dependency, kind }, host);

@@ -22,6 +22,8 @@ export interface Inventory {
   readonly packagesOn: "all" | "workstation";
   /** Whether the site has a `setup`, which may add anything. */
   readonly hasSetup: boolean;
+  /** Whether the site's own installer builds the machines. Default: false. */
+  readonly hasInstaller?: boolean;
   /**
    * What describes the machines: the user's site, the defaults of a platform that takes a site, or the platform's code.
    */
@@ -41,6 +43,7 @@ export function inventoryOf(platform: Platform): Inventory {
     plainLoopbackPorts: plainLoopbackPortsOf(platform),
     packagesOn: hasFeature(platform, "pods") ? "workstation" : "all",
     hasSetup: site?.setup !== undefined,
+    hasInstaller: site?.install !== undefined,
     origin: originOf(platform),
   };
 }
