@@ -104,7 +104,10 @@ async function loadCase(declared: Drill, scenario: Scenario): Promise<LoadedDril
   ];
   const comparedByValue = flattener.hasOpaqueValue ? [] : [entry.file, ...undigested];
   const runbookFiles = variants.flatMap((variant) => runbookFilesOf(entry, variant));
-  const files = await digestsOf(paths, [...comparedByValue, ...runbookFiles], roots);
+  // A playbook that is both the runbook and the installer also decides what the machines are.
+  const installerFiles = drill.platform.site?.install?.map(({ path }) => path) ?? [];
+  const runbookOnlyFiles = runbookFiles.filter((file) => !installerFiles.includes(file));
+  const files = await digestsOf(paths, [...comparedByValue, ...runbookOnlyFiles], roots);
 
   return {
     drillId: drillName(declared),

@@ -3,6 +3,8 @@ import { readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { isInside, tryOr } from "../../core/index.ts";
 import type { Drill } from "../../drill/phases/index.ts";
+import { trackedFileFilter } from "../../runbook/index.ts";
+import { projectFilesIn } from "./digests.ts";
 import { findMentionedFiles } from "./mentioned-files.ts";
 
 /** A path that leads out of a file's folder, such as `../roles` in ansible.cfg. */
@@ -18,14 +20,17 @@ const MAX_SCANNED_BYTES = 256 * 1024;
 export function filesOfInstallers({ installers = [], trackedFiles }: Drill, drillFile: string): readonly string[] {
   if (trackedFiles === undefined || installers.length === 0) return [];
 
-  const { destination, paths, root } = trackedFiles;
+  const { destination, root } = trackedFiles;
   const drillsFolder = dirname(dirname(drillFile));
-  const tracked = paths.map((path) => join(root, path));
+  // The workstation gets an installer's directory even if the site's `trackedFiles` leave it out.
+  const isTracked = trackedFileFilter();
 
   const filesIn = (folder: string): readonly string[] => {
     const hasDrills = isInside(folder, drillsFolder) && drillsFolder !== root;
     const isOfDrills = (file: string): boolean => hasDrills && isInside(drillsFolder, file);
-    return tracked.filter((file) => isInside(folder, file) && !file.endsWith(".md") && !isOfDrills(file));
+    return projectFilesIn([folder], root).filter(
+      (file) => isTracked(file) && !file.endsWith(".md") && !isOfDrills(file),
+    );
   };
 
   // Ansible reads the `group_vars` beside an inventory.
