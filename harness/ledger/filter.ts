@@ -4,7 +4,7 @@ import { Aliases, isInSettingName } from "./aliases.ts";
 import { ENTRY_SCHEMAS, type LedgerEntry } from "./entries.ts";
 import { HEADER, type LedgerHeader, type RunbookRecord } from "./header.ts";
 import { isCompared, mapTexts, type Privacy } from "./privacy.ts";
-import { LEFT_OUT, withoutPrivateOutput } from "./private-output.ts";
+import { LEFT_OUT, withoutPrivateParts } from "./private-output.ts";
 
 /** Finds secrets only by their format or label, so it treats a text the same throughout a run. */
 const FORMATS = secretFinder();
@@ -56,8 +56,7 @@ export class RunFilter {
     if (entry.kind === "certificate") this.#aliases.allowWordsOf(entry.node);
     if (entry.kind === "file-change") this.#changedPaths.add(entry.path);
 
-    const isPrivateStep = entry.kind === "step" && this.#hidesOutput;
-    const kept = isPrivateStep ? withoutPrivateOutput(entry, this.#changedPaths) : entry;
+    const kept = this.#hidesOutput ? withoutPrivateParts(entry, this.#changedPaths) : entry;
 
     return mapTexts(ENTRY_SCHEMAS[kept.kind], kept, (text, privacy, label) => {
       if (privacy === "dispensable" && this.hidesData) return null;

@@ -47,3 +47,10 @@ test("keeps what a service has logged", () => {
 
   expect(recordLast(entry)).toEqual(entry);
 });
+
+test("keeps only the server of a download", () => {
+  const url = "https://files.example.test/63616e617279";
+  const download = { atMs: 1, startMs: 0, method: "GET", url, status: 200, bytes: 1, isCached: false } as const;
+
+  expect(recordLast({ kind: "download", ...download })).toMatchObject({ url: "https://files.example.test" });
+});

@@ -23,5 +23,6 @@ export { totalOmittedMs } from "./result/omitted-waits.ts";
 export { hasVerdict, mayDiscard, outcomeWithoutOwnRto, summaryOutcome } from "./summaries/summary-outcome.ts";
 export { findDifferentOrigin, UNCHECKED_COMMIT, SHARD_ORIGIN, type ShardOrigin } from "./summaries/shard-origin.ts";
 export { describeItemDifference } from "./checks/start-data.ts";
+export { describeBlockedRequest } from "./excuses/describe-blocked-request.ts";
 export { refusalsOfInstall } from "./excuses/install-refusals.ts";
 export { describeUnreadyPods } from "./failure/unready-pods.ts";

@@ -5,6 +5,7 @@ import { entriesOf, type Ledger } from "../../ledger/index.ts";
 import { inspectionMsSince } from "../measure/index.ts";
 import { applicationHintsOf } from "./application.ts";
 import { describeReordered, describeToleratedFailures, describeWaitingStarts } from "./departures.ts";
+import { describeRecoveryDownloads } from "./downloads.ts";
 import type { Fact } from "./facts.ts";
 import { toSentence } from "./format.ts";
 import { sandboxHintsOf } from "./hints.ts";
@@ -61,6 +62,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...always("tolerated", toleratedFailures),
     ...inPass("allowed", allowances),
     ...always("install", describeInstall(ledger)),
+    ...always("downloads", describeRecoveryDownloads(ledger, result.timeline)),
     ...inPass("environment", [describeEnvironment(ledger, result)]),
     ...always("simulated", standIns.length === 0 ? [] : [standIns.join("; ")]),
     ...always("not tested", describeSiteGaps(ledger)),

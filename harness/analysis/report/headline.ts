@@ -1,6 +1,13 @@
 /** The sentence that opens a verdict. It states the result, or why there is none. */
 import { listOf, unique } from "../../core/index.ts";
-import { followsFromDefect, locationOfStep, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
+import {
+  describeBlockedRequest,
+  followsFromDefect,
+  locationOfStep,
+  sortBySeverity,
+  type DrillResult,
+  type Finding,
+} from "../judge/index.ts";
 import { entriesOf, type Ledger, type SecretSource } from "../../ledger/index.ts";
 import { describeFailure, describeStop, examplesOf, sentencesIn } from "./failure.ts";
 import { describeFigures } from "./figures.ts";
@@ -23,7 +30,7 @@ export function openingOf(ledger: Ledger, result: DrillResult, failedStep: Faile
   const { notes, sources = [], texts } = explainOutcome(ledger, result, failedStep);
 
   // The excuse for a stop may already describe the blocked request or the refused command.
-  const refusals = [describeExternalNetwork(result), ...(result.refusedCommands ?? [])];
+  const refusals = [describeExternalNetwork(ledger, result), ...(result.refusedCommands ?? [])];
   const [first = "", ...others] = unique([...texts, ...refusals, describeLeftOutOutput(ledger)]).map(plainText);
   const [headline = OUTCOME_MEANING[result.outcome], ...following] = sentencesOf(first);
   const rest = [following.join(" "), ...others].filter((text) => text !== "");
@@ -140,7 +147,7 @@ function describeLeftOutOutput({ header }: Ledger): string {
   return `The steps' output was left out, except for a failed step's stderr, because it may hold secrets from ${sources}. To see it, run the drill with --show-data.`;
 }
 
-function describeExternalNetwork({ allowOutside, blockedDestinations = [] }: DrillResult): string {
+function describeExternalNetwork(ledger: Ledger, { allowOutside, blockedDestinations = [] }: DrillResult): string {
   if (allowOutside) {
     return "The machines were allowed to reach the external network (allowOutside).";
   }
@@ -150,6 +157,6 @@ function describeExternalNetwork({ allowOutside, blockedDestinations = [] }: Dri
     return "";
   }
 
-  // Never advise `allowOutside`: the destination may be the real cluster, and the command may delete its data.
-  return `Drillbook blocked a request to ${destination}. If that is one of your cluster's servers, map it to one of the drill's machines. Otherwise, add a stub for its URL to your site, or skip the command.`;
+  const request = entriesOf(ledger, "blocked-request").findLast((entry) => entry.destination === destination);
+  return describeBlockedRequest(request ?? { destination });
 }

@@ -33,7 +33,7 @@ function describeOmissions({ blockedDestinations, failure, skippedPlays }: Entry
     sentences.push(`${subject} at ${listOf(locations)} matched no host.`);
   }
   if (blockedDestinations.length > 0 && failure?.step === undefined) {
-    const fix = 'If it downloads from there, list that under "downloads" in the site.';
+    const fix = 'If it downloads from there, and that is no server of yours, list it under "downloads" in the site.';
     sentences.push(
       `The installer went on after Drillbook blocked its requests to ${listOf(blockedDestinations)}. ${fix}`,
     );

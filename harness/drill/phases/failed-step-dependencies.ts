@@ -41,7 +41,7 @@ interface FailedStepOptions extends Pick<ObserverContext, "run"> {
   readonly inventory: Inventory;
   readonly site: Site | undefined;
   readonly machineNames: readonly string[];
-  /** Whether the machines can reach a package repository. */
+  /** Whether the machines can reach the external network. */
   readonly allowsOutside: boolean;
 }
 
@@ -139,8 +139,8 @@ export class FailedStepDependencies {
 
   /** Whether a machine on which the command may have run does not have it. */
   #isLacking(dependency: NamedDependency, step: StepEntry): boolean {
-    const { allowsOutside, contents } = this.#options;
-    if (dependency.kind === "repository") return !allowsOutside;
+    const { allowsOutside, contents, inventory } = this.#options;
+    if (dependency.kind === "repository") return !allowsOutside && !inventory.canDownload;
     if (isOnNetwork(dependency)) return true;
 
     return this.#machinesOf(dependency, step).some((machine) => contents.hasNow(machine, dependency) === false);

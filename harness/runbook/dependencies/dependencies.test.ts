@@ -132,3 +132,11 @@ test.for([
 
   expect(listDependencies(snippets, ENV, {}).map(({ name }) => name)).toEqual(expected);
 });
+
+test("leaves a URL to the download proxy if the machines come from a base image", () => {
+  const inventory = { ...inventoryOf(etcd()), canDownload: true };
+  const command = "curl --fail https://files.example.com/tool";
+
+  expect(certainDependenciesOf(command)).toContain("url https://files.example.com");
+  expect(certainDependenciesOf(command, { ...ENV, inventory })).toEqual(["program curl"]);
+});

@@ -102,10 +102,9 @@ function isMet(
   call: ProgramCall,
   { env, hosts, snippet, snippets }: DependencyContext,
 ): boolean {
-  if (kind === "host" || kind === "url") {
-    const host = kind === "url" ? hostOfUrl(name) : name;
-    return Object.hasOwn(hosts, host) || (env.allowOutside === true && host.includes("."));
-  }
+  if (kind === "host") return isReachable(name, env, hosts);
+  // The download proxy decides when the step runs, and its refusal has the fix.
+  if (kind === "url") return env.inventory?.canDownload === true || isReachable(hostOfUrl(name), env, hosts);
 
   if (name === "etcdctl" && bringsEtcdctl(snippet, env)) return true;
 
@@ -121,6 +120,10 @@ function isMet(
   // Code that looks for a program has a fallback if it is missing.
   const isLookedUp = (other: ProgramCall): boolean => lookedUpBy(other.node).includes(name);
   return kind === "program" && !call.isCertain && snippets.some(({ calls }) => calls.some(isLookedUp));
+}
+
+function isReachable(host: string, { allowOutside }: RunEnv, hosts: DependencyContext["hosts"]): boolean {
+  return Object.hasOwn(hosts, host) || (allowOutside === true && host.includes("."));
 }
 
 /** Drillbook's own snapshot finds etcdctl wherever the site has put it. */

@@ -1,4 +1,4 @@
-/** What a site's `packages` can provide, and the package managers, which have no repository in a drill. */
+/** What a site's `packages` can provide, and the package managers, which have no repository without a `baseImage`. */
 import type { Inventory } from "../../sandbox/cluster/index.ts";
 import { listOf } from "../../core/index.ts";
 import { hasSubcommand } from "../commands/calls.ts";
@@ -32,13 +32,14 @@ export function repositoryOfCall(call: ProgramCall): readonly Dependency[] {
 /** Says how to do without the repository of a package manager. */
 export function fixForPackages(manager: string, inventory: Pick<Inventory, "origin" | "packagesOn">): string {
   const programs = PROGRAMS_BY_PACKAGE_MANAGER[manager] ?? [manager];
-  const { origin } = inventory;
+  const { origin, packagesOn } = inventory;
   if (origin === "platform") {
     return `In the platform's "setup", replace ${listOf(programs)} by scripts that do nothing.`;
   }
 
   const where = origin === "site" ? "In the site" : 'Create a site with "drillbook capture". In its site.yaml';
-  return `${where}, list ${listOf(programs)} under "stubs". If later steps need what it installs, ${adviceToListPackage(inventory)}, or add the files to the hosts.`;
+  const imageOffer = packagesOn === "all" ? 'set "baseImage", whose machines can install packages. Or ' : "";
+  return `${where}, ${imageOffer}list ${listOf(programs)} under "stubs". If later steps need what it installs, ${adviceToListPackage(inventory)}, or add the files to the hosts.`;
 }
 
 /** The part of a fix that points to the site's `packages`. */

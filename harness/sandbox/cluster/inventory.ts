@@ -20,6 +20,8 @@ export interface Inventory {
   readonly plainLoopbackPorts: readonly string[];
   /** Which machines get the site's packages. */
   readonly packagesOn: "all" | "workstation";
+  /** Whether the machines come from a `baseImage`, and so have the download proxy. */
+  readonly canDownload: boolean;
   /** Whether the site has a `setup`, which may add anything. */
   readonly hasSetup: boolean;
   /** Whether the site's own installer builds the machines. Default: false. */
@@ -42,6 +44,7 @@ export function inventoryOf(platform: Platform): Inventory {
     textsAt: (path) => site?.hosts.flatMap(({ files }) => files[path]?.content.toString() ?? []) ?? [],
     plainLoopbackPorts: plainLoopbackPortsOf(platform),
     packagesOn: hasFeature(platform, "pods") ? "workstation" : "all",
+    canDownload: site?.baseImage !== undefined,
     hasSetup: site?.setup !== undefined,
     hasInstaller: site?.install !== undefined,
     origin: originOf(platform),

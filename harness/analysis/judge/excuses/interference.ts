@@ -7,7 +7,7 @@ import { stopOf, type Evidence } from "../evidence.ts";
 import { faultProof } from "../fault-proof.ts";
 import { cpuWaitLimitMs, findOverload, findPoorWarmUp, type Noise } from "./noise.ts";
 import { describeRefusedCall, findCallRefusedAt, findRequestBlockedAt } from "./refused-attempts.ts";
-import { describeBlockedRequest } from "./refused-downloads.ts";
+import { describeBlockedRequest } from "./describe-blocked-request.ts";
 import { findPodAwaitedByCheck, findPodAwaitedByStep, WAITING_FOR_MEMBER } from "./waiting-pods.ts";
 
 export interface Interference {

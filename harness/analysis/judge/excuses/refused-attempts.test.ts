@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { healthyLedger, mapEntries, patchEntries, withEntries } from "../../../../fixtures/ledgers/build.ts";
-import { entriesOf, type Ledger } from "../../../ledger/index.ts";
+import { entriesOf, type EntryOf, type Ledger } from "../../../ledger/index.ts";
+import { runReport } from "../../report/run-report.ts";
 import { judge } from "../judge.ts";
 
 const STEP = { id: "replace-first" };
@@ -75,4 +76,36 @@ test("passes a runbook that continues after a refused system call, and names its
     outcome: "passed",
     refusedCommands: [expect.stringContaining("`date -s 12:00`, because it would set the clock")],
   });
+});
+
+type Download = NonNullable<EntryOf<"blocked-request">["download"]>;
+
+function afterRefusedDownload(download: Download, durationMs = 1): Ledger {
+  const request = { kind: "blocked-request", atMs: startMs, destination: "b.example.test", destinationId: 0 } as const;
+  const ledger = patchEntries(stopped, "step", STEP, { endMs: startMs + durationMs });
+  return withEntries(ledger, [{ ...request, download }]);
+}
+
+test("gives the whole line for site.yaml, once, if a refused download stops a step", () => {
+  const ledger = afterRefusedDownload({ reason: "not-listed", listed: ["*.a.example.test"] });
+
+  const { summary, verdict } = runReport(ledger, judge(ledger));
+
+  expect(verdict).toBe("broken");
+  expect(summary.split('downloads: ["*.a.example.test", b.example.test]')).toHaveLength(2);
+  expect(summary.split("blocked a request")).toHaveLength(2);
+});
+
+test.for([
+  ["not-listed", 13_000, "broken"],
+  ["not-listed", 16_000, "failed"],
+  ["unreachable", 60_000, "broken"],
+] as const)("judges a step whose download was %s, and that failed %i ms later, as %s", ([reason, delayMs, outcome]) => {
+  expect(judge(afterRefusedDownload({ reason }, delayMs)).outcome).toBe(outcome);
+});
+
+test("fails a step that stops after a server has answered 404", () => {
+  const answer = { method: "GET", url: "https://b.example.test/gone", status: 404, bytes: 0, isCached: false } as const;
+
+  expect(judge(withEntries(stopped, [{ kind: "download", atMs: startMs, startMs, ...answer }])).outcome).toBe("failed");
 });

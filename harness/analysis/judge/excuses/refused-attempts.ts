@@ -13,6 +13,8 @@ type Attempt = BlockedRequest | RefusedCall;
  * etcdctl's default timeout.
  */
 const MAX_FAILURE_DELAY_MS = 5000;
+/** Ansible's `apt` module sleeps up to 13 s after its last attempt to update the package lists. */
+const MAX_DELAY_AFTER_DOWNLOAD_MS = 15_000;
 
 const CHANGE_BY_RESOURCE: Readonly<Record<RefusedCall["resource"], string>> = {
   clock: "set the clock",
@@ -57,8 +59,15 @@ function findAtStop<T extends Attempt>(evidence: Evidence, stop: StepEntry, atte
 
   const steps = stepsAtStop(evidence.all("step"), stop);
   return attempts.findLast((attempt) =>
-    steps.some((step) => isDuring(step, attempt) && endOf(step) - attempt.atMs <= MAX_FAILURE_DELAY_MS),
+    steps.some((step) => isDuring(step, attempt) && endOf(step) - attempt.atMs <= maxDelayAfter(attempt)),
   );
+}
+
+function maxDelayAfter(attempt: Attempt): number {
+  if (attempt.kind !== "blocked-request" || attempt.download === undefined) return MAX_FAILURE_DELAY_MS;
+
+  // If one package cannot be fetched, apt still fetches all others before it fails.
+  return attempt.download.reason === "unreachable" ? Infinity : MAX_DELAY_AFTER_DOWNLOAD_MS;
 }
 
 function requestsOfSteps(evidence: Evidence): readonly BlockedRequest[] {

@@ -12,6 +12,7 @@ import { describeChecks, SIGN_BY_OUTCOME, type Objective } from "../objectives.t
 import { applicationErrorsSection } from "./application.ts";
 import { lastingChangesSection } from "./changes.ts";
 import { renderDocument } from "./document.ts";
+import { downloadsSection } from "./downloads.ts";
 import { evidenceSection } from "./evidence.ts";
 import { failureSection } from "./failure.ts";
 import { logSection } from "./logs.ts";
@@ -57,6 +58,7 @@ export function renderPage(ledger: Ledger, result: DrillResult, files: readonly 
       lastingChangesSection(ledger, result),
       runbookSection(ledger),
       faultSection(ledger, result),
+      downloadsSection(ledger, result),
       environmentSection(ledger, result),
       evidenceSection(files),
     ].filter((element) => element !== null),

@@ -13,6 +13,8 @@ const SERVER_FOLDER = "/etc/.drillbook-stubs";
 /** A stub that runs creates a file here. Every user can, also a unit with a private /tmp, and it outlasts a reboot. */
 const MARKER_FOLDER = "/var/lib/.drillbook-stubs";
 
+const ANCHOR_FOLDER = "/usr/local/share/ca-certificates";
+
 const UNIT_FOLDER = "/etc/systemd/system";
 const IDLE_SERVICE = "drillbook-stub.service";
 const SERVER_SERVICE = "drillbook-stub-server.service";
@@ -117,6 +119,9 @@ async function serveUrls(machine: Machine, urls: readonly SiteStub[]): Promise<v
   await machine.write(`${SERVER_FOLDER}/server.pem`, certificate + key, 0o600);
   await machine.write(`${SERVER_FOLDER}/server.py`, readFileSync(new URL("stub-server.py", import.meta.url)));
   await appendTo(machine, "/etc/ssl/certs/ca-certificates.crt", [authority.certificate]);
+  // An installer may run `update-ca-certificates`, which builds that file anew.
+  const addAnchor = `echo '${authority.certificate}' >${ANCHOR_FOLDER}/drillbook-stubs.crt`;
+  await machine.run(`if [ -d ${ANCHOR_FOLDER} ]; then ${addAnchor}; fi`);
 
   const { addresses = [], names = [] } = Object.groupBy(hosts, (host) => (isIP(host) === 0 ? "names" : "addresses"));
   const hostLines = names.map((name) => `${addressOf(name)} ${name}`);

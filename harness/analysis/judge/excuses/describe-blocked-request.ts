@@ -1,17 +1,7 @@
 /** Says why Drillbook blocked a request, and what the user can do. */
 import type { DownloadRefusalReason, EntryOf } from "../../../ledger/index.ts";
-import type { Span } from "../../measure/index.ts";
 
-type BlockedRequest = EntryOf<"blocked-request">;
-
-/**
- * Describes the last request that was blocked while a task or a line of the installer ran, or undefined if none was.
- * Unlike a step of the runbook, a failed install is `broken` anyway, so this only explains.
- */
-export function describeRequestBlockedIn(requests: readonly BlockedRequest[], span: Span): string | undefined {
-  const request = requests.findLast(({ atMs }) => span.fromMs <= atMs && atMs <= span.untilMs);
-  return request && describeBlockedRequest(request);
-}
+type BlockedRequest = Pick<EntryOf<"blocked-request">, "destination" | "download">;
 
 /** Describes a blocked request in full sentences, with its fix. */
 export function describeBlockedRequest({ destination, download }: BlockedRequest): string {
@@ -24,7 +14,7 @@ export function describeBlockedRequest({ destination, download }: BlockedRequest
   const { detail = "", listed = [], reason } = download;
   const line = `downloads: [${[...listed, destination].map(inYaml).join(", ")}]`;
   const textByReason: Readonly<Record<DownloadRefusalReason, string>> = {
-    "not-listed": `${blocked} If that is one of your cluster's servers, add it to the site's hosts. To allow downloads from it, put this line into site.yaml: \`${line}\``,
+    "not-listed": `${blocked} If that is one of your cluster's servers, add it to the site's hosts. If it is a service that the drill can do without, add a stub for its URL. To download from it, put this line into site.yaml: ${line}`,
     "not-allowed": `${blocked} The machines can download only over HTTP and HTTPS, from a host name on its default port. Add a stub for the URL to your site, or skip the command.`,
     site: `${blocked} It leads to a server of your site, and Drillbook never connects to those. Download from another host, or add a stub for its URL to your site.`,
     "local-address": `${blocked} On the computer that runs the drill, that name has a loopback or link-local address. To download from such a server, name it in DRILLBOOK_DOWNLOAD_MIRROR.`,
