@@ -24,7 +24,7 @@ export { writtenCommandsOf, type WrittenCommand } from "./plan/written-commands.
 export { describeMachines, expandMachineNames, machineNames, type RunEnv } from "./plan/values.ts";
 export * from "./code/api.ts";
 export { DEFAULT_REPOSITORY_PATH, formOf, isRole, loadCode, type Code, type TrackedFiles } from "./code/code.ts";
-export { inventoryFileOf } from "./code/inventory.ts";
+export { findInventoryFiles, inventoryFileOf } from "./code/inventory.ts";
 export { digestOf, isLeftOut, partsOf } from "./code/folder.ts";
 export { blockOf, isShellScript } from "./code/outline.ts";
 export type { FromFunction, MachineFacts, ToFunction } from "./code/function-messages.ts";

@@ -23,7 +23,16 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
     .option("--platform <name>", "the type of cluster, such as etcd (under systemd) or kind (Kubernetes with kubeadm)")
     .option(
       "--site <folder>",
-      "the directory that `capture` wrote, or `defaults` for Drillbook's default machines; etcd and kind only (default: ./site, if it exists)",
+      "the directory of your site, or `defaults` for Drillbook's default machines; etcd and kind only (default: ./site, if it exists)",
+    )
+    .option(
+      "--install <file>",
+      "your playbook or script that installs etcd; writes a site whose machines it builds (needs Docker)",
+    )
+    .option("--inventory <file>", "with --install: the playbook's inventory (default: the one beside the playbook)")
+    .option(
+      "--hosts <list>",
+      "with --install: the hosts, such as kv-1=192.0.2.21,kv-2=192.0.2.22 (default: those of the inventory)",
     )
     .option(
       "--cluster-version <version>",

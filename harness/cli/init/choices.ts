@@ -67,6 +67,7 @@ export async function chooseDrill(
       : await chooseMachines(platform.value, {
           flags,
           interview,
+          project,
           terminal,
           runbook: runbook.file,
           create: platform.create,
@@ -77,9 +78,10 @@ export async function chooseDrill(
   const backup = await chooseBackup({ ...context, platform, machines, members, disaster });
 
   if (platform === undefined || disaster === undefined || backup === undefined || members === undefined) {
+    const hasWrittenSite = flags.install !== undefined && platform !== undefined;
     interview.say(
       "",
-      "Nothing was written. Answer the unresolved questions with the flags above, or run init in an interactive terminal.",
+      `${hasWrittenSite ? "Only the site" : "Nothing"} was written. Answer the unresolved questions with the flags above, or run init in an interactive terminal.`,
     );
     return undefined;
   }
@@ -100,18 +102,17 @@ export async function chooseDrill(
 }
 
 async function choosePlatform(context: Context): Promise<PlatformChoice | undefined> {
-  const { flags, interview, project, runbook } = context;
+  const { flags, interview, runbook } = context;
   const refusal = withinLimits(runbook.file, () => whyNotDrillable(runbook));
   if (refusal !== undefined && flags.platform === undefined) throw badInput(formatDiagnostic(refusal));
 
-  const ofSite = flags.platform === undefined ? platformOfSite(flags, project.cwd) : undefined;
   const name = await interview.settle({
     label: "Platform",
     text: "How is your cluster set up?",
     flag: "--platform",
     given: flags.platform,
     choices: PLATFORMS,
-    fallback: ofSite === undefined ? undefined : { value: ofSite, origin: "from your site" },
+    fallback: flags.platform === undefined ? impliedPlatform(context) : undefined,
   });
 
   if (name === undefined) {
@@ -122,6 +123,13 @@ async function choosePlatform(context: Context): Promise<PlatformChoice | undefi
     );
   }
   return PLATFORMS.find(({ value }) => value === name);
+}
+
+function impliedPlatform({ flags, project }: Context): { readonly value: string; readonly origin: string } | undefined {
+  if (flags.install !== undefined) return { value: "etcd", origin: "because of --install" };
+
+  const value = platformOfSite(flags, project.cwd);
+  return value === undefined ? undefined : { value, origin: "from your site" };
 }
 
 async function chooseDisaster(

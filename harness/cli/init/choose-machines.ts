@@ -5,13 +5,19 @@ import { badInput, docsPath, PROGRAM } from "../../core/index.ts";
 import { findService, loadSite, type Site } from "../../sandbox/site/index.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 import { refuseOldVersions, type Platform } from "../../sandbox/cluster/index.ts";
+import type { Project } from "../read/project.ts";
 import { problemOf } from "../read/prompts.ts";
 import { capture } from "./capture.ts";
+import { writeInstallSite, type InstallFlags } from "./install-site.ts";
 import type { Interview } from "./interview.ts";
 
 const USUAL_FOLDER = "site";
 const SNAP_GUIDE = "how-to/drill-the-microk8s-snap.md";
 
+const INSTALL = {
+  value: "install",
+  description: "run your own playbook or script on blank machines; needs Docker",
+};
 const CAPTURE = {
   value: "capture",
   description: "copy your hosts' configuration over SSH into a directory, called a site",
@@ -35,7 +41,7 @@ interface VersionedProgram {
   readonly example: string;
 }
 
-export interface MachineFlags {
+export interface MachineFlags extends InstallFlags {
   readonly site?: string;
   readonly clusterVersion?: string;
   /** The files `snap` and `base`. */
@@ -53,6 +59,7 @@ export interface MachineChoice {
 interface Context {
   readonly flags: MachineFlags;
   readonly interview: Interview;
+  readonly project: Project;
   readonly terminal: Terminal;
   /** Its path. `capture` asks the hosts for what it needs. */
   readonly runbook: string;
@@ -70,13 +77,28 @@ export async function chooseMachines(platform: string, context: Context): Promis
   if (program === undefined && (flags.site ?? flags.clusterVersion) !== undefined) {
     throw badInput("--site and --cluster-version only work with the platforms etcd and kind.");
   }
+  refuseMisplacedInstallFlags(platform, flags);
   if (program === undefined) return platform === "microk8s" ? chooseSnap(context) : {};
 
-  const folder = await chooseSiteFolder(context);
+  const folder = await chooseSiteFolder(platform, context);
   const site = folder === undefined ? undefined : loadSite(folder, terminal.cwd);
-  const version = await chooseVersion(program, site, context);
+  if (site?.install !== undefined && flags.clusterVersion === undefined) return { site };
 
+  const version = await chooseVersion(program, site, context);
   return { ...(site && { site }), ...(version !== undefined && { version }) };
+}
+
+function refuseMisplacedInstallFlags(platform: string, flags: MachineFlags): void {
+  if (flags.install === undefined) {
+    if ((flags.inventory ?? flags.hosts) !== undefined) throw badInput("--inventory and --hosts need --install.");
+    return;
+  }
+
+  if (platform !== "etcd") throw badInput("--install only works with the platform etcd.");
+  if (flags.clusterVersion !== undefined) {
+    throw badInput("Your installer chooses the version. Leave out --cluster-version.");
+  }
+  if (flags.site === DEFAULTS.value) throw badInput("--install writes a site. Leave out --site defaults.");
 }
 
 /** Returns absolute paths, or none for Drillbook's model. */
@@ -125,8 +147,8 @@ export function platformOfSite(flags: MachineFlags, cwd: string): string | undef
   const folder = flags.site ?? USUAL_FOLDER;
   if (!hasSiteIn(folder, cwd) || folder === DEFAULTS.value) return undefined;
 
-  const { hosts, kubeadm, versions } = loadSite(folder, cwd);
-  if (hosts.some((host) => findService(host, "etcd") !== undefined)) return "etcd";
+  const { hosts, install, kubeadm, versions } = loadSite(folder, cwd);
+  if (install !== undefined || hosts.some((host) => findService(host, "etcd") !== undefined)) return "etcd";
   return (kubeadm ?? versions.kubernetes) === undefined ? undefined : "kind";
 }
 
@@ -135,8 +157,16 @@ function hasSiteIn(folder: string, cwd: string): boolean {
 }
 
 /** @returns undefined for the default machines. */
-async function chooseSiteFolder({ create, flags, interview, runbook, terminal }: Context): Promise<string | undefined> {
+async function chooseSiteFolder(platform: string, context: Context): Promise<string | undefined> {
+  const { create, flags, interview, runbook, terminal } = context;
+  if (flags.install !== undefined) {
+    const folder = flags.site ?? USUAL_FOLDER;
+    await writeInstallSite(folder, context);
+    return folder;
+  }
+
   const { prompts } = interview;
+  const canInstall = platform === "etcd";
   const hasSite = hasSiteIn(USUAL_FOLDER, terminal.cwd);
   const found = hasSite ? { value: USUAL_FOLDER, description: "the site of this project" } : undefined;
 
@@ -147,12 +177,14 @@ async function chooseSiteFolder({ create, flags, interview, runbook, terminal }:
       return answer;
     }
 
-    const siteHint = `To use your own configuration, run "${PROGRAM} capture HOST...", or pass --site.`;
+    const installHint = canInstall ? " pass your installer with --install," : "";
+    const siteHint = `To use your own configuration,${installHint} run "${PROGRAM} capture HOST...", or pass --site.`;
     interview.say(`Machines: defaults (${DEFAULTS.description}). ${siteHint}`);
     return undefined;
   }
 
-  const choices = [found ?? CAPTURE, FOLDER, DEFAULTS];
+  const newSites = canInstall ? [INSTALL, CAPTURE] : [CAPTURE];
+  const choices = [...(found === undefined ? newSites : [found]), FOLDER, DEFAULTS];
   const answer = await prompts.choose("How should the drill's machines be configured?", choices, found?.value);
   if (answer === DEFAULTS.value) return undefined;
   if (answer === FOLDER.value) {
@@ -160,6 +192,7 @@ async function chooseSiteFolder({ create, flags, interview, runbook, terminal }:
     return prompts.askUntilValid("Which directory contains the site?", "", findProblem);
   }
 
+  if (answer === INSTALL.value) await writeInstallSite(USUAL_FOLDER, context);
   if (answer === CAPTURE.value) {
     const hosts = await prompts.askUntilValid(
       "Which hosts? Separate them with spaces, for example: admin@etcd-1 admin@etcd-2",

@@ -76,7 +76,7 @@ async function initDrill(
 ): Promise<number> {
   const { cwd } = terminal;
   const { file, headings } = splitLink(link, cwd);
-  const project = new Project(cwd, [file, flags.backup]);
+  const project = new Project(cwd, [file, flags.backup, flags.install, flags.inventory]);
   const page = loadOutline(file, readRunbookText(file, project), cwd);
 
   const prompts = promptsFor(terminal);

@@ -29,6 +29,9 @@ export function repositoryOfCall(call: ProgramCall): readonly Dependency[] {
   return managers.map(([name]) => ({ kind: "repository", name }));
 }
 
+/** The alternative to `capture` for a drill that has no site yet. */
+export const ADVICE_TO_INSTALL = 'let your own installer build the machines, with "install" in a site';
+
 /** Says how to do without the repository of a package manager. */
 export function fixForPackages(manager: string, inventory: Pick<Inventory, "origin" | "packagesOn">): string {
   const programs = PROGRAMS_BY_PACKAGE_MANAGER[manager] ?? [manager];
@@ -37,9 +40,10 @@ export function fixForPackages(manager: string, inventory: Pick<Inventory, "orig
     return `In the platform's "setup", replace ${listOf(programs)} by scripts that do nothing.`;
   }
 
+  const orInstall = origin === "defaults" && packagesOn === "all" ? ` Or ${ADVICE_TO_INSTALL}.` : "";
   const where = origin === "site" ? "In the site" : 'Create a site with "drillbook capture". In its site.yaml';
   const imageOffer = packagesOn === "all" ? 'set "baseImage", whose machines can install packages. Or ' : "";
-  return `${where}, ${imageOffer}list ${listOf(programs)} under "stubs". If later steps need what it installs, ${adviceToListPackage(inventory)}, or add the files to the hosts.`;
+  return `${where}, ${imageOffer}list ${listOf(programs)} under "stubs". If later steps need what it installs, ${adviceToListPackage(inventory)}, or add the files to the hosts.${orInstall}`;
 }
 
 /** The part of a fix that points to the site's `packages`. */
