@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { execa } from "execa";
 import { debianMirrorOf, writeAptConfiguration } from "../harness/sandbox/programs/debian-packages.ts";
 import { PINS_FILE, type DebianPins, type PinnedPackage } from "../harness/sandbox/programs/debian-pins.ts";
-import { PROGRAM_GROUPS } from "../harness/sandbox/programs/families.ts";
-import { localHost } from "../harness/sandbox/programs/program.ts";
+import { ETCD, PROGRAM_GROUPS } from "../harness/sandbox/programs/families.ts";
+import { groupAt, localHost } from "../harness/sandbox/programs/program.ts";
 import { packagesFor } from "../harness/sandbox/programs/source-debian.ts";
 
 const host = localHost();
-const requests = PROGRAM_GROUPS.flatMap(({ debian, go }) =>
+const requests = [...PROGRAM_GROUPS, groupAt(ETCD, "3.4")].flatMap(({ debian, go }) =>
   debian ? packagesFor(debian, undefined) : (go?.cgo ?? []),
 );
 const packages: Record<string, PinnedPackage> = {};

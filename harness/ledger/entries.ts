@@ -747,6 +747,8 @@ export const ENTRY_SCHEMAS = {
       isRunning: z.boolean().nullable(),
       /** For `ended`: up to three log lines that show the member's rejection, 1,000 characters each. */
       refusals: z.array(text),
+      /** For `ended`: set if it crashed at a message from the leader, which refers to entries that it lacks. */
+      hasCrashedAtMessage: z.literal(true).exactOptional(),
     },
     /** Taken while lost members run on their pre-fault data: all statuses, and a write and a read via lost members. */
     "old-data-probe": { sentAtMs: atMs, statuses: z.array(memberStatus), attempts: z.array(oldDataAttempt) },

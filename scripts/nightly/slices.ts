@@ -1,6 +1,6 @@
 /** Divides every case and every slow test into the slices of the nightly run. */
 import { isInShard } from "../../harness/ledger/index.ts";
-import { scenarioOf } from "../../harness/runner/load/catalogue.ts";
+import { scenarioOf, STARTER_DRILLS } from "../../harness/runner/load/catalogue.ts";
 import { DOCKER_ONLY } from "../../harness/sandbox/machine/index.ts";
 
 /** A drill, as `drillbook list --json` prints it. */
@@ -42,6 +42,10 @@ const ALSO_IN_DOCKER = ["etcd-quorum-loss", "dqlite-leader-lost.killed"];
 /** This case also runs with a database of 1 GB, and with nothing beside it. */
 const ALSO_AT_SIZE = "etcd-quorum-loss-snapshot-restore.raised-revisions";
 
+/** The main disasters on etcd also run on Debian 12's etcd, which has another log format and no etcdutl. */
+const OLDEST_ETCD = "3.4.23";
+const ALSO_ON_OLDEST_ETCD = Object.values(STARTER_DRILLS).filter((id) => id.startsWith("etcd-"));
+
 const TEST_PROJECTS = { slow: "nothing", package: "nothing", docker: "docker", kubernetes: "kind" } as const;
 
 /** Lists all slices, the cheapest first. `testFiles` finds the files of a Vitest project. */
@@ -62,7 +66,15 @@ export function slicesOf(cases: readonly ListedCase[], testFiles: (project: stri
     testFiles(project).map((file) => testSlice(file, needs)),
   );
 
-  return [...numbered, sizeSlice(ALSO_AT_SIZE), ...alsoInDocker, ...inImage, ...onlyInDocker, ...tests];
+  return [
+    ...numbered,
+    sizeSlice(ALSO_AT_SIZE),
+    ...ALSO_ON_OLDEST_ETCD.map(oldestEtcdSlice),
+    ...alsoInDocker,
+    ...inImage,
+    ...onlyInDocker,
+    ...tests,
+  ];
 }
 
 /**
@@ -150,6 +162,17 @@ function caseSlice(id: string, needs: "docker" | "kind", rowSuffix = ""): Slice 
 function sizeSlice(id: string): Slice {
   const rowSuffix = "@1GB";
   const args = [id, "--size", "1", "--shard", "1/1"];
+  return {
+    name: id + rowSuffix,
+    rows: [id + rowSuffix],
+    needs: "nothing",
+    jobs: [{ kind: "drills", args, rowSuffix }],
+  };
+}
+
+function oldestEtcdSlice(id: string): Slice {
+  const rowSuffix = "@3.4";
+  const args = [id, "--with", `etcd=${OLDEST_ETCD}`, "--shard", "1/1"];
   return {
     name: id + rowSuffix,
     rows: [id + rowSuffix],

@@ -6,7 +6,7 @@ type Change = Pick<EntryOf<"cluster-change">, "change" | "name" | "subject">;
 /** `revision` grows with each change of a user or a role. */
 interface Authentication {
   readonly isEnabled: boolean;
-  readonly revision: string;
+  readonly revision: string | undefined;
 }
 
 /** The leader's status. Other members may lag behind, or belong to the cluster that a restore has replaced. */
@@ -25,6 +25,7 @@ export function authenticationChange(
   after: Authentication,
 ): "added" | "changed" | "removed" | undefined {
   if (before.isEnabled !== after.isEnabled) return after.isEnabled ? "added" : "removed";
+  if (before.revision === undefined || after.revision === undefined) return undefined;
   return before.revision === after.revision ? undefined : "changed";
 }
 

@@ -10,7 +10,7 @@ const HOST_FILES = readFiles(join(import.meta.dirname, "../../../fixtures/sites/
 
 test.for([
   { version: "3.5.21", exitCode: 0, output: "Review these files" },
-  { version: "3.4.23", exitCode: 3, output: "3.5 or later is needed" },
+  { version: "3.3.27", exitCode: 3, output: "3.4 or later is needed" },
 ])("exits with $exitCode for a host with etcd $version", async ({ exitCode, output, version }) => {
   const files = Object.entries(HOST_FILES).flatMap(([path, text]) => [`file /${path}`, text.replaceAll(/^/gm, "|")]);
   const answer = ["drillbook capture", "role etcd", `version etcd ${version}`, "name kv1", ...files, "end"];

@@ -4,6 +4,7 @@ import { ownProgramsOf, pinnedVersions, type Platform } from "../../sandbox/clus
 import {
   defaultVersionOf,
   installedPrograms,
+  refuseUnavailableVersion,
   resolvePrograms,
   type ResolvedProgram,
 } from "../../sandbox/programs/index.ts";
@@ -28,6 +29,12 @@ export async function findInstalledEtcd(platform: Platform | undefined): Promise
 /** Undefined if the platform takes the default version. */
 export function pinnedEtcdVersion(platform: Platform | undefined): string | undefined {
   return platform && pinnedVersions(platform)["etcd"];
+}
+
+/** @throws DrillError `environment` if the platform asks for a version of etcd that its drill could not get. */
+export async function refuseUnavailableEtcd(platform: Platform | undefined): Promise<void> {
+  const version = pinnedEtcdVersion(platform);
+  if (version !== undefined) await refuseUnavailableVersion("etcd", version);
 }
 
 /** Gets the same programs as the drill would. @throws DrillError `environment` if no source has them. */

@@ -15,8 +15,9 @@ import {
   type RunbookText,
 } from "../../runbook/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
+import { programsMissingInVersion } from "../../sandbox/cluster/index.ts";
 import { STORES } from "../../sandbox/store/index.ts";
-import type { EtcdFinder } from "./find-etcd.ts";
+import { pinnedEtcdVersion, refuseUnavailableEtcd, type EtcdFinder } from "./find-etcd.ts";
 import type { Project } from "./project.ts";
 
 export interface Mistakes {
@@ -87,6 +88,7 @@ function factsOf(drill: Drill | null): DrillFacts | undefined {
     hasApiServers: platform.workloadKind === "objects",
     deletesAll: fault.destroysAllData === true ? DELETED_BY_FAULT[fault.id] : undefined,
     sparesQuorum: fault.sparesQuorum === true,
+    etcdVersion: platform.site?.install === undefined ? pinnedEtcdVersion(platform) : null,
   };
 }
 
@@ -97,6 +99,8 @@ async function withUnknownCommands(
   drill: Drill | null,
   findEtcd: EtcdFinder,
 ): Promise<Mistakes> {
+  await refuseUnavailableEtcd(drill?.platform);
+
   const { cliSyntax } = STORES.etcd;
   const installed = calls.length === 0 ? [] : await findEtcd(drill?.platform);
   const paths = Object.fromEntries(installed.map(({ name, path }) => [name, path]));
@@ -119,9 +123,29 @@ async function withUnknownCommands(
     return notes.map(({ text }) => ({ rule: "unknown-command", severity, file, line, message: `${text}.` }));
   });
 
+  const missingPrograms = findMissingPrograms(commands, drill);
+
   return {
-    mistakes: [...mistakes, ...unknownCommands].sort((a, b) => a.file.localeCompare(b.file) || a.line - b.line),
+    mistakes: [...mistakes, ...unknownCommands, ...missingPrograms].sort(
+      (a, b) => a.file.localeCompare(b.file) || a.line - b.line,
+    ),
     callsEtcd: calls.length > 0,
     checkedWith: installed[0]?.version ?? null,
   };
+}
+
+/** Finds the calls of a program that the drill's version of etcd does not have. */
+function findMissingPrograms(calls: readonly EtcdCall[], drill: Drill | null): readonly Diagnostic[] {
+  if (drill === null) return [];
+
+  const missing = programsMissingInVersion(drill.platform);
+  return calls
+    .filter(({ program }) => missing.includes(program))
+    .map(({ file, line, program, severity }) => ({
+      rule: "unknown-command",
+      severity,
+      file,
+      line,
+      message: `etcd ${pinnedEtcdVersion(drill.platform)} has no ${program}: use etcdctl.`,
+    }));
 }

@@ -160,14 +160,16 @@ async function haveAllMetPeers(ctx: PhaseContext, members: readonly RevivedMembe
   return rejections.every((lines) => lines.length > 0);
 }
 
-async function rejectionsLoggedBy(
-  { cluster }: PhaseContext,
-  { logStartOffset, node }: RevivedMember,
-): Promise<readonly string[]> {
+async function rejectionsLoggedBy({ cluster }: PhaseContext, member: RevivedMember): Promise<readonly string[]> {
+  const lines = await linesLoggedBy(member);
+  return lines.filter((line) => cluster.isRejectionLogLine?.(line));
+}
+
+async function linesLoggedBy({ logStartOffset, node }: RevivedMember): Promise<readonly string[]> {
   if (logStartOffset === null) return [];
 
   const log = await readProcessLog(node.machine, node.process, logStartOffset).then(String, () => "");
-  return log.split("\n").filter((line) => cluster.isRejectionLogLine?.(line));
+  return log.split("\n");
 }
 
 /** Tries one write and one local read with a client that is connected only to the given member. */
@@ -188,7 +190,17 @@ async function stopRevivedMember(ctx: PhaseContext, member: RevivedMember): Prom
   const isRunning = machine.isRunning(process);
   const rejections = await rejectionsLoggedBy(ctx, member);
   const refusals = rejections.slice(0, MAX_REJECTION_LOG_LINES).map((line) => redact(line).slice(0, MAX_LINE_LENGTH));
-  record(ctx, node, { event: "ended", detail: isRunning ? "it still runs" : "it has exited", isRunning, refusals });
+  const lines = await linesLoggedBy(member);
+  const hasCrashedAtMessage = lines.some((line) => ctx.cluster.isBehindLeaderLogLine?.(line));
+
+  const detail = isRunning ? "it still runs" : "it has exited";
+  record(ctx, node, {
+    event: "ended",
+    detail,
+    isRunning,
+    refusals,
+    ...(hasCrashedAtMessage && { hasCrashedAtMessage }),
+  });
 
   await machine.signal(process, "SIGKILL", "harness");
   if (replaced.configuration !== undefined) await machine.disk.write(node.configuration, replaced.configuration);

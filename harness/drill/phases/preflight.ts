@@ -2,7 +2,7 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { hasFeature, type Platform } from "../../sandbox/cluster/index.ts";
+import { hasFeature, providedPrograms, type Platform } from "../../sandbox/cluster/index.ts";
 import { badInput, fileHash } from "../../core/index.ts";
 import type { ControlSpec, LedgerEntry, RunbookCommandsEntry, ProgramHelpEntry } from "../../ledger/index.ts";
 import { checkCommands, parseThreshold } from "../../analysis/measure/index.ts";
@@ -54,7 +54,7 @@ function checkableSyntaxOf(platform: Platform): CliSyntax {
   if (hasFeature(platform, "pods")) return { programs: {} };
 
   const styles = Object.entries(storeOf(platform).cliSyntax.programs);
-  return { programs: Object.fromEntries(styles.filter(([name]) => name in platform.programs)) };
+  return { programs: Object.fromEntries(styles.filter(([name]) => providedPrograms(platform).includes(name))) };
 }
 
 /** Checks flags against `etcd --help`, as etcd ignores unknown keys in its config file. @throws DrillError `usage`. */

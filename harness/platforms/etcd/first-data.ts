@@ -1,7 +1,7 @@
 /**
  * Fills the members' data directories before their first start, if their own settings would not give the right cluster.
  */
-import { commandFromFile, type Machine } from "../../platform-api.ts";
+import { commandFromFile, type Machine, type SetupContext } from "../../platform-api.ts";
 import { commandLineOf } from "../shared.ts";
 import { listIn, type EtcdMember } from "./member.ts";
 
@@ -15,14 +15,21 @@ const START_SNAPSHOT = "/var/start.db";
 const STAGING_DIRECTORY = "restored";
 const PEER_SETTINGS = ["listen-peer-urls", "peer-auto-tls", "peer-cert-file", "peer-key-file", "peer-trusted-ca-file"];
 
-/** @param snapshot the backup on this computer that the members start from. */
-export async function prepareFirstData(members: readonly PlacedMember[], snapshot: string | undefined): Promise<void> {
+/**
+ * @param snapshot the backup on this computer that the members start from.
+ * @param programs those that the machines have, by name.
+ */
+export async function prepareFirstData(
+  members: readonly PlacedMember[],
+  snapshot: string | undefined,
+  programs: SetupContext["programs"],
+): Promise<void> {
   if (snapshot === undefined && members.every((member) => foundsCluster(member, members))) return;
 
   if (snapshot === undefined) {
     await foundCluster(members);
   } else {
-    await restoreSnapshot(members, snapshot, "etcdutl");
+    await restoreSnapshot(members, snapshot, "etcdutl" in programs ? "etcdutl" : "etcdctl");
   }
 
   await giveDataToService(members);

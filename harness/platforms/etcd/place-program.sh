@@ -6,6 +6,12 @@ set -e
 name=$1
 shift
 
+# etcd 3.4 has no etcdutl.
+if [[ ! -e /usr/local/bin/$name ]]; then
+  [[ -z $INHERITED_PATH ]] || rm -f "$INHERITED_PATH"
+  exit
+fi
+
 # Drillbook's own commands have this directory on their PATH (harness/sandbox/machine/own-tools.ts).
 set -- "$@" "/usr/local/.drillbook-tools/$name"
 original=$(readlink -f "/usr/local/bin/$name")

@@ -35,5 +35,7 @@ function pathsOf(name: string, { programs }: SiteHost, { program }: EtcdMember):
 /** A machine shares /usr/bin with the host that runs the drill, which may have a package of etcd. */
 function inheritedPathsOf(name: string, { programs }: SiteHost): readonly string[] {
   const path = `/usr/bin/${name}`;
-  return programs?.[name] !== undefined && existsSync(path) ? [path] : [];
+  // A machine with etcd 3.4 must have no etcdutl at all.
+  const mayBeAbsent = programs?.[name] !== undefined || name === "etcdutl";
+  return mayBeAbsent && existsSync(path) ? [path] : [];
 }

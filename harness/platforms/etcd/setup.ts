@@ -39,7 +39,7 @@ export async function setUpEtcd(context: SetupContext, setup: EtcdSetup): Promis
 
     const members = placedMembers(context, cluster, setup);
     if (index === 0 && options.authorityKey === "with-members") await writeAuthority(members, authority);
-    await prepareFirstData(members, index === 0 ? snapshot : undefined);
+    await prepareFirstData(members, index === 0 ? snapshot : undefined, context.programs);
     await startMembers(members);
     if (options.auth === true) await enableAuth(members);
   }

@@ -5,7 +5,7 @@ import type { Inventory } from "../../sandbox/cluster/index.ts";
 import type { DependencyKind } from "../../ledger/index.ts";
 import { STATED_PROGRAMS } from "../../sandbox/site/index.ts";
 import { isDevice, isPath, type Dependency, type LocatedDependency } from "./dependency.ts";
-import { adviceToListPackage, canBePackaged, fixForPackages } from "./packages.ts";
+import { ADVICE_TO_INSTALL, adviceToListPackage, canBePackaged, fixForPackages } from "./packages.ts";
 
 type Answers = Readonly<Record<Exclude<DependencyKind, "repository">, string>>;
 
@@ -70,7 +70,7 @@ export function isUpToInstaller(dependency: Dependency, { hasInstaller }: Pick<I
 /** Says what is missing, and how to correct the site or the runbook. */
 export function describeMissingDependency(
   dependency: Dependency & Pick<LocatedDependency, "form">,
-  inventory: Pick<Inventory, "hasInstaller" | "origin" | "packagesOn">,
+  inventory: Pick<Inventory, "hasInstaller" | "origin" | "packagesOn" | "predatesEtcdutl">,
   whereabouts?: Whereabouts,
 ): { readonly message: string; readonly fix: string } {
   const { form, kind } = dependency;
@@ -84,6 +84,11 @@ export function describeMissingDependency(
   if (isDevice(dependency)) {
     const message = `The drill's machines have no disks or other devices of their own, so they lack ${dependency.name}.`;
     return { message, fix: "Skip the command in the drill." };
+  }
+
+  if (inventory.predatesEtcdutl && posix.basename(dependency.name) === "etcdutl") {
+    const fix = "Use etcdctl, which has `snapshot restore` and `snapshot status` in this version.";
+    return { message: "etcd 3.4 has no etcdutl.", fix };
   }
 
   const fix = `If it exists in production, ${describeHowToAdd(dependency, inventory)}. Otherwise, ${staleReading(kind, form)}.`;
@@ -144,9 +149,11 @@ export function describeHowToAdd(
   if (origin === "platform") return `update the platform: ${IN_PLATFORM[kind]}`;
 
   const answer = kind === "program" ? answerForProgram(name, inventory) : answerInSite({ ...dependency, kind }, host);
+  // Only etcd's machines can be built by an installer.
+  const orInstall = inventory.packagesOn === "all" ? `, or ${ADVICE_TO_INSTALL}` : "";
   return origin === "site"
     ? `update your site: ${answer}`
-    : `describe your hosts in a site (see "drillbook capture") and ${answer}`;
+    : `describe your hosts in a site (see "drillbook capture") and ${answer}${orInstall}`;
 }
 
 function answerInSite(

@@ -29,7 +29,10 @@ test.for([
   ["kubectl --kubeconfig /root/admin get nodes", '"setup"'],
 ] as const)("advises generating the key of %j with %s", ([command, entry]) => {
   const [advice] = dependenciesAtStop(command).map((dependency) =>
-    describeMissingDependency({ ...dependency, form: "markdown" }, { origin: "site", packagesOn: "all" }),
+    describeMissingDependency(
+      { ...dependency, form: "markdown" },
+      { origin: "site", packagesOn: "all", predatesEtcdutl: false },
+    ),
   );
 
   expect(advice?.fix).toContain(entry);

@@ -2,6 +2,7 @@ import { badInput, parseInput, unknownName } from "../../core/index.ts";
 import { STORES } from "../store/index.ts";
 import { PLATFORM_SCHEMA } from "./platform-schema.ts";
 import type { Platform } from "./platform.ts";
+import { refuseOldStore } from "./requirements.ts";
 import { refuseUnfitSite } from "./site/refuse-unfit.ts";
 import { refuseStubsOfPlatform } from "./site/stubs.ts";
 
@@ -18,6 +19,7 @@ export function definePlatform(platform: Platform): Platform {
 
   refuseUnfitSite(platform);
   refuseStubsOfPlatform(platform);
+  refuseOldStore(platform);
   return platform;
 }
 

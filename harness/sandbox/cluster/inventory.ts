@@ -3,6 +3,7 @@ import { tryOr } from "../../core/index.ts";
 import { findService } from "../site/index.ts";
 import { hasFeature, nodeNamesOf, workerNamesOf } from "./features.ts";
 import type { Platform } from "./platform.ts";
+import { programsMissingInVersion } from "./requirements.ts";
 
 /** What the checks of a runbook need to know about a platform. */
 export interface Inventory {
@@ -18,6 +19,8 @@ export interface Inventory {
   readonly textsAt: (path: string) => readonly string[];
   /** The ports on which the site's members serve their own machine without TLS, whatever they serve to others. */
   readonly plainLoopbackPorts: readonly string[];
+  /** Whether the drill's etcd is older than etcdutl. */
+  readonly predatesEtcdutl: boolean;
   /** Which machines get the site's packages. */
   readonly packagesOn: "all" | "workstation";
   /** Whether the machines come from a `baseImage`, and so have the download proxy. */
@@ -43,6 +46,7 @@ export function inventoryOf(platform: Platform): Inventory {
     stubs: site?.stubs.map(({ name }) => name) ?? [],
     textsAt: (path) => site?.hosts.flatMap(({ files }) => files[path]?.content.toString() ?? []) ?? [],
     plainLoopbackPorts: plainLoopbackPortsOf(platform),
+    predatesEtcdutl: programsMissingInVersion(platform).includes("etcdutl"),
     packagesOn: hasFeature(platform, "pods") ? "workstation" : "all",
     canDownload: site?.baseImage !== undefined,
     hasSetup: site?.setup !== undefined,

@@ -11,7 +11,7 @@ import {
 } from "../machine/index.ts";
 import type { ClusterNode } from "../store/index.ts";
 import { ownVariablesOf, type NodeRequest } from "./nodes.ts";
-import { onDemandPrograms } from "./requirements.ts";
+import { onDemandPrograms, providedPrograms } from "./requirements.ts";
 
 /** With the workstation's files, root reaches every other machine. */
 const SSH_FILES = [
@@ -26,7 +26,7 @@ export async function installNode(
   { platform, programs }: NodeRequest,
 ): Promise<void> {
   const demanded = onDemandPrograms(platform).filter((name) => name in programs);
-  for (const name of new Set([...Object.keys(platform.programs), ...demanded, "crictl"])) {
+  for (const name of new Set([...providedPrograms(platform), ...demanded, "crictl"])) {
     await installProgram(node, name, programs[name] ?? name);
   }
 

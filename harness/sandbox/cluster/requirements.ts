@@ -6,6 +6,7 @@ import { storeOf } from "../store/index.ts";
 import {
   DEFAULT_KUBERNETES,
   etcdOfKubeadm,
+  isMissingInVersion,
   kindNodeImage,
   KUBERNETES,
   LOAD_BALANCER_IMAGE,
@@ -16,10 +17,23 @@ import {
 import { hasFeature, hasLoadBalancer } from "./features.ts";
 import type { Platform } from "./platform.ts";
 
+/** The programs that the platform names, but its version of etcd lacks. */
+export function programsMissingInVersion(platform: Platform): readonly string[] {
+  const versions = pinnedVersions(platform);
+  const builtIn = Object.keys(platform.programs).filter((name) => platform.programs[name] === "built-in");
+  return builtIn.filter((name) => isMissingInVersion(name, versions));
+}
+
+/** The platform's programs that its machines get. */
+export function providedPrograms(platform: Platform): readonly string[] {
+  const missing = programsMissingInVersion(platform);
+  return Object.keys(platform.programs).filter((name) => !missing.includes(name));
+}
+
 /** The programs that every drill on this platform needs. */
 export function requiredPrograms(platform: Platform): readonly string[] {
-  const { member, programs } = platform;
-  const names = Object.keys(programs);
+  const { member } = platform;
+  const names = [...providedPrograms(platform)];
 
   if (hasFeature(platform, "pods")) names.push("kind", "kubectl");
   if ("staticPod" in member.runsAs && !names.includes("crictl")) names.push("crictl");
@@ -46,13 +60,13 @@ export function onDemandPrograms(platform: Platform): readonly string[] {
 }
 
 /**
- * Applies the versions of `--with` to a cluster of kind, whose servers come from images.
+ * Applies the versions of `--with` to a platform. On kind, the servers come from images.
  * @throws DrillError `usage` for a version that its servers would not have.
  */
 export function withVersions(platform: Platform, versions: Readonly<Record<string, string>> = {}): Platform {
-  if (!hasFeature(platform, "pods")) return platform;
-
   const { program } = storeOf(platform);
+  if (!hasFeature(platform, "pods")) return withStoreVersion(platform, versions[program]);
+
   const isStaticPod = "staticPod" in platform.member.runsAs;
   const comesWithImage = isStaticPod || !(program in platform.programs);
   if (program in versions && comesWithImage) {
@@ -62,7 +76,16 @@ export function withVersions(platform: Platform, versions: Readonly<Record<strin
 
   const version = versions["kubernetes"] ?? platform.kind?.version ?? DEFAULT_KUBERNETES;
   refuseOldVersion(KUBERNETES, version);
-  return { ...platform, kind: { ...platform.kind, version } };
+  return withStoreVersion({ ...platform, kind: { ...platform.kind, version } }, versions[program]);
+}
+
+function withStoreVersion(platform: Platform, version: string | undefined): Platform {
+  const { program } = storeOf(platform);
+  if (version === undefined || !(program in platform.programs)) return platform;
+
+  const pinned = { ...platform, programs: { ...platform.programs, [program]: { version } } };
+  refuseOldStore(pinned);
+  return pinned;
 }
 
 /**
@@ -105,11 +128,31 @@ export function pinnedVersions(platform: Platform): Readonly<Record<string, stri
 
 /** @throws DrillError `usage` if the platform pins a version of Kubernetes or of its store that no drill can run. */
 export function refuseOldVersions(platform: Platform): void {
-  const { program } = storeOf(platform);
-  const { kubernetes, [program]: storeVersion } = pinnedVersions(platform);
-
+  const { kubernetes } = pinnedVersions(platform);
   if (kubernetes !== undefined) refuseOldVersion(KUBERNETES, kubernetes);
-  if (storeVersion !== undefined) refuseOldVersion(programGroupOf(program), storeVersion);
+
+  refuseOldStore(platform);
+}
+
+/** @throws DrillError `usage` if the platform pins a version of its store that it cannot run. */
+export function refuseOldStore(platform: Platform): void {
+  const { program } = storeOf(platform);
+  const version = pinnedVersions(platform)[program];
+  if (version === undefined) return;
+
+  const { site } = platform;
+  const isFromSite = site?.versions.etcd === version && site.installation === undefined;
+  refuseOldVersion(programGroupOf(program), version, isFromSite ? site.file : undefined);
+
+  // A platform whose members run in containers builds their image from all of its programs.
+  const [missing] = programsMissingInVersion(platform);
+  const buildsImage =
+    program in platform.programs && (hasFeature(platform, "pods") || hasFeature(platform, "containers"));
+  if (missing !== undefined && buildsImage) {
+    throw badInput(
+      `${platform.name} cannot run with ${program} ${version}, which has no ${missing}. Use a later version.`,
+    );
+  }
 }
 
 /** The programs that the platform brings itself, by name. */

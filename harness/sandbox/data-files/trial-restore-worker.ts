@@ -165,9 +165,12 @@ process.on("disconnect", () => process.exit(0));
 process.umask(0o077);
 
 // The caller has compared the hash.
-await start("etcdutl", ["snapshot", "restore", snapshot, "--data-dir=data", "--skip-hash-check"], START_TIMEOUT_MS);
+const restoreTool = "etcdutl" in programs ? "etcdutl" : "etcdctl";
+await start(restoreTool, ["snapshot", "restore", snapshot, "--data-dir=data", "--skip-hash-check"], START_TIMEOUT_MS);
 
-const etcdFlags = ["--data-dir=data", `--quota-backend-bytes=${2 ** 40}`, "--unsafe-no-fsync"];
+const etcdFlags = ["--data-dir=data", `--quota-backend-bytes=${2 ** 40}`];
+// The early releases of etcd 3.4 lack this flag.
+if (restoreTool === "etcdutl") etcdFlags.push("--unsafe-no-fsync");
 await start("etcd", etcdFlags, START_TIMEOUT_MS, async () => (await fetch(`${ETCD_URL}/health`)).ok);
 if (prefix === null) await finish({});
 

@@ -11,7 +11,7 @@ import { z } from "zod";
 import { badInput, docsPath, DrillError, plural, tryOr, unique } from "../../core/index.ts";
 import { versionProblem, type BackupContents } from "./index.ts";
 import { privateFolder, isolationCommand } from "../machine/index.ts";
-import { resolvePrograms } from "../programs/index.ts";
+import { isMissingInVersion, resolvePrograms } from "../programs/index.ts";
 import type { BackupFinding } from "./backup/findings.ts";
 import type { ApiReport, TrialReport, TrialRequest } from "./trial-restore-worker.ts";
 
@@ -73,7 +73,7 @@ export async function tryRestore(
 }
 
 async function programsFor(etcdVersion: string | null, needsApiServer: boolean, options: TrialOptions) {
-  const names = ["etcd", "etcdutl"];
+  const names = ["etcd", isMissingInVersion("etcdutl", options.with ?? {}) ? "etcdctl" : "etcdutl"];
   if (needsApiServer) names.push("kube-apiserver");
   const programs = await resolvePrograms(names, { progress: options.progress, versions: options.with ?? {} });
 

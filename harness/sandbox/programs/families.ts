@@ -1,10 +1,11 @@
 /** Every program that a drill may need: its sources, and how to read its version. */
+import { etcdGroupAt } from "./etcd-3.4.ts";
 import type { GoBuild, OfficialRelease, ProgramGroup, ProgramSpec } from "./program.ts";
 
 // Each release's addresses are from the project's install instructions. The digests of etcd, kubectl and crictl are
 // those in Kubespray's checksums.yml; those of kind, k6 and kubectl 1.37 are as other public projects pin them.
 
-/** etcd and its tools. harness/sandbox/programs/pins/etcd/go.mod pins the default version. */
+/** etcd and its tools, from 3.5 on. harness/sandbox/programs/pins/etcd/go.mod pins the default version. */
 export const ETCD: ProgramGroup = {
   name: "etcd",
   programs: [
@@ -22,6 +23,7 @@ export const ETCD: ProgramGroup = {
     })),
   ],
   minimum: { version: "3.5", reason: "etcdutl, which restores snapshots, does not exist before it" },
+  at: etcdGroupAt,
   sources: ["release", "go", "path", "debian"],
   isOptional: false,
   release: {
@@ -42,7 +44,7 @@ export const ETCD: ProgramGroup = {
   go: { module: "go.etcd.io/etcd/server/v3", buildTime: "1-2 minutes", buildsUnpinned: true },
   debian: {
     release: "trixie",
-    reason: "it is the first whose etcd (3.5.16) a drill can use; its programs run on Debian 12 as they are",
+    reason: "its etcd (3.5.16) has etcdutl, and its programs run on Debian 12 as they are",
     packages: ["etcd-server", "etcd-client"],
     libraries: [],
   },

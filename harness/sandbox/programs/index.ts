@@ -1,4 +1,5 @@
 /** Finds or builds external programs. */
+export { refuseUnavailableVersion } from "./availability.ts";
 export { ensureMachineImage } from "./base-image.ts";
 export { certificateSettingsOf, trustedCertificates } from "./certificates.ts";
 export { outputOf, runCommand, runAndCaptureOutput, inspectK6Script } from "./command.ts";
@@ -39,6 +40,7 @@ export type { OwnProgram, ResolvedProgram, ToolHost } from "./program.ts";
 export {
   defaultVersionOf,
   installedPrograms,
+  isMissingInVersion,
   programGroupOf,
   refuseOldVersion,
   resolvePrograms,

@@ -57,6 +57,8 @@ export interface ProgramGroup {
   readonly programs: readonly ProgramSpec[];
   /** The lowest version that a drill can use, e.g. `3.5`, and the reason. */
   readonly minimum: { readonly version: string; readonly reason: string };
+  /** The group as it is in one version, if the programs or their sources differ between versions. */
+  readonly at?: (group: ProgramGroup, version: string) => ProgramGroup;
   /** The group whose requested minor version these programs take, too. */
   readonly follows?: string;
   /** Where to look for the programs, in order. */
@@ -117,6 +119,8 @@ export interface GoBuild {
 export interface DebianPackages {
   /** The Debian release, e.g. `trixie`. Default: the host's own, or on another distribution `bookworm`. */
   readonly release?: string;
+  /** The programs' version in that release. With it, a drill that asks for this version gets these packages. */
+  readonly version?: string;
   /** Why this Debian release was chosen. */
   readonly reason: string;
   readonly packages: readonly string[];
@@ -177,6 +181,11 @@ export function findOnPath(host: Pick<ToolHost, "searchPath">, name: string): st
   };
 
   return host.searchPath.map((folder) => join(folder, name)).find((path) => tryOr(() => isProgram(path), false));
+}
+
+/** The programs and sources of a group in one version. Without a version, those of the default one. */
+export function groupAt(group: ProgramGroup, version: string | undefined): ProgramGroup {
+  return version === undefined ? group : (group.at?.(group, version) ?? group);
 }
 
 /** True if all programs have `version`, or if no version is requested. */

@@ -4,6 +4,7 @@ import { badInput, DrillError, fileHash, messageOf, minorOf, PROGRAM, unique, un
 import { PROGRAM_GROUPS } from "./families.ts";
 import { ChecksumError } from "./fetch-file.ts";
 import {
+  groupAt,
   haveVersion,
   isAtLeast,
   nextMinor,
@@ -18,7 +19,7 @@ import {
 import { knownVersions, wholeVersion } from "./source-go.ts";
 import { copyProgramsFromImage } from "./source-image.ts";
 import { lookUpRelease } from "./source-release.ts";
-import { cachedPinnedPrograms, lookUpVersion, SOURCES } from "./sources.ts";
+import { cachedPinnedPrograms, isPinnedByGroup, lookUpVersion, SOURCES } from "./sources.ts";
 
 export interface ResolveOptions extends ObtainOptions {
   /** The host on which to look for programs. Default: this one. */
@@ -122,7 +123,7 @@ async function resolveOwn(
 
 /** Returns the named program and related ones (e.g. etcdctl for etcd). Empty if they need a build or download first. */
 export async function installedPrograms(name: string, version?: string): Promise<Programs> {
-  const group = programGroupOf(name);
+  const group = groupAt(programGroupOf(name), version);
   for (const source of group.sources) {
     const lookup = await lookUpVersion(SOURCES[source], group, localHost(), version);
     if (lookup.kind === "ready" && haveVersion(lookup.programs, version)) {
@@ -156,6 +157,13 @@ export function defaultVersionOf(name: string): string {
   return wholeVersion(programGroupOf(name), localHost(), undefined);
 }
 
+/** Whether Drillbook provides a program that this version of its group lacks, as etcd 3.4 lacks etcdutl. */
+export function isMissingInVersion(name: string, versions: Readonly<Record<string, string>>): boolean {
+  const isNamed = (program: { readonly name: string }): boolean => program.name === name;
+  const group = PROGRAM_GROUPS.find(({ programs }) => programs.some(isNamed));
+  return group !== undefined && !groupAt(group, versions[group.name]).programs.some(isNamed);
+}
+
 /** @throws DrillError `usage` for a program that Drillbook does not provide. */
 export function programGroupOf(name: string): ProgramGroup {
   const group = PROGRAM_GROUPS.find(({ programs }) => programs.some((program) => program.name === name));
@@ -182,17 +190,26 @@ function validateVersions(versions: Readonly<Record<string, string>>, names: rea
   }
 }
 
-/** @throws DrillError `usage` if the version is below the group's minimum. */
-export function refuseOldVersion({ minimum, name }: ProgramGroup, version: string): void {
+/**
+ * @param file the file that asks for this version.
+ * @throws DrillError `usage` if the version is below the group's minimum.
+ */
+export function refuseOldVersion(group: ProgramGroup, version: string, file?: string): void {
+  const { minimum, name } = groupAt(group, version);
   if (isAtLeast(version, minimum.version)) return;
 
   const message = `${name} ${version} cannot be drilled: ${minimum.version} or later is needed, because ${minimum.reason}.`;
-  throw new DrillError("usage", "programs", message);
+  throw new DrillError("usage", "programs", file === undefined ? message : `${file}: ${message}`);
 }
 
 /** Finds, builds or downloads a group of related programs. Throws the same errors as `resolvePrograms`. */
-export async function resolveGroup(group: ProgramGroup, machine: ToolHost, options: ResolveOptions): Promise<Programs> {
-  const version = wantedVersionOf(group, options);
+export async function resolveGroup(
+  family: ProgramGroup,
+  machine: ToolHost,
+  options: ResolveOptions,
+): Promise<Programs> {
+  const version = wantedVersionOf(family, options);
+  const group = groupAt(family, version);
   const own = options.own?.[group.name];
   if (own !== undefined && "image" in own && version === undefined) {
     return copyProgramsFromImage(group, own.image, machine, options);
@@ -249,7 +266,7 @@ async function trySource(
     return mismatched === undefined ? lookup : { reason: `${mismatched.name} is ${mismatched.version} there.` };
   }
 
-  if (version !== undefined && !choosesVersion) {
+  if (version !== undefined && !choosesVersion && !isPinnedByGroup(source, group)) {
     return { reason: "skipped, because it offers no choice of version." };
   }
 

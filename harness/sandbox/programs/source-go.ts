@@ -114,7 +114,11 @@ function pinnedVersions(group: ProgramGroup, machine: ToolHost): readonly string
 /** Completes a version: none is the default, and a minor version is its pinned release, or else its first. */
 export function wholeVersion(group: ProgramGroup, machine: ToolHost, wanted: string | undefined): string {
   if (wanted === undefined) return group.release?.version ?? readPins(group, machine).version;
-  if (group.go === undefined || wanted !== minorOf(wanted)) return wanted;
+  if (wanted !== minorOf(wanted)) return wanted;
+  if (group.go === undefined) {
+    const { version = wanted } = group.release ?? {};
+    return matchesVersion(version, wanted) ? version : wanted;
+  }
 
   return pinnedVersions(group, machine).find((version) => matchesVersion(version, wanted)) ?? `${wanted}.0`;
 }

@@ -1,7 +1,7 @@
 /** Downloads a project's official release and verifies its checksum. */
 import { globSync, mkdirSync, renameSync, rmSync, chmodSync } from "node:fs";
 import { basename, join } from "node:path";
-import { DrillError } from "../../core/index.ts";
+import { DrillError, messageOf } from "../../core/index.ts";
 import { lookupToObtain, readCachedPrograms, type CacheEntry } from "./cache.ts";
 import { outputOf, runCommand } from "./command.ts";
 import { fetchFile, fetchText, MIRROR_VARIABLE, whyOffline } from "./fetch-file.ts";
@@ -62,6 +62,23 @@ export async function lookUpRelease(group: ProgramGroup, host: ToolHost, wantedV
   });
 }
 
+/** Why an official release cannot be downloaded from here. It asks only for the release's checksum. */
+export async function whyReleaseUnavailable(
+  group: ProgramGroup,
+  host: ToolHost,
+  wanted: string,
+): Promise<string | undefined> {
+  const { release } = group;
+  if (release === undefined || RELEASE_ARCH === undefined) return "there is none for this platform";
+
+  const version = wholeVersion(group, host, wanted);
+  const url = release.url(version, RELEASE_ARCH, group.name);
+  return publishedDigest({ machine: host, version }, release, url, { progress: () => {} }).then(
+    () => undefined,
+    messageOf,
+  );
+}
+
 function isArchive(url: string): boolean {
   return url.endsWith(".tar.gz");
 }
@@ -77,7 +94,7 @@ function findUnpacked(url: string, folder: string, { name }: ProgramSpec): strin
 
 /** Reads a file's digest from a list in the format of sha256sum(1), or from a file that holds only the digest. */
 async function publishedDigest(
-  { machine, version }: Required<CacheEntry>,
+  { machine, version }: Required<Pick<CacheEntry, "machine" | "version">>,
   release: OfficialRelease,
   url: string,
   options: ObtainOptions,

@@ -80,16 +80,21 @@ export async function lookUpVersion(
   return source.lookUp(group, host, version);
 }
 
+/** Debian offers no choice of version, but a group may name the release that has its version. */
+export function isPinnedByGroup(source: keyof typeof SOURCES, group: ProgramGroup): boolean {
+  return source === "debian" && group.debian?.version !== undefined;
+}
+
 /** Returns the programs if a source of tested versions has them in the cache. That saves a download or a build. */
 export async function cachedPinnedPrograms(
   group: ProgramGroup,
   host: ToolHost,
   version?: string,
 ): Promise<Programs | undefined> {
-  const pinnedSources = group.sources.map((source) => SOURCES[source]).filter(({ isPinned }) => isPinned);
+  const pinnedSources = group.sources.filter((source) => SOURCES[source].isPinned || isPinnedByGroup(source, group));
 
   for (const source of pinnedSources) {
-    const lookup = await lookUpVersion(source, group, host, version);
+    const lookup = await lookUpVersion(SOURCES[source], group, host, version);
     if (lookup.kind === "ready" && haveVersion(lookup.programs, version)) return lookup.programs;
   }
 

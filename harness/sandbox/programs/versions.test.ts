@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { refuseUnavailableVersion } from "./availability.ts";
 import { inspectTools } from "./inspect.ts";
 import { resolvePrograms } from "./resolve.ts";
 
@@ -68,8 +69,26 @@ describe("requested versions", () => {
   test("rejects a version below the minimum before any lookup", async () => {
     using machine = fakeMachine();
     machine.addGo("1.26.8");
-    await expect(resolve(machine, { etcd: "3.4.30" })).rejects.toThrow(/3\.5 or later is needed, because etcdutl/);
+    await expect(resolve(machine, { etcd: "3.3.27" })).rejects.toThrow(/3\.4 or later is needed, because .* learner/);
     expect(machine.count("go list")).toBe(0);
+  });
+
+  test("takes etcd 3.4 without etcdutl, and never builds it", async () => {
+    using machine = fakeMachine();
+    machine.addGo("1.26.8");
+    machine.addEtcd("3.4.30");
+
+    expect(await said(resolve(machine, { etcd: "3.4.30" }))).toEqual(["etcd 3.4.30 path", "etcdctl 3.4.30 path"]);
+    expect(machine.count("go build")).toBe(0);
+  });
+
+  test("refuses in advance only a release of 3.4 that no source has", async () => {
+    using machine = fakeMachine();
+    machine.addEtcd("3.4.30");
+
+    await expect(refuseUnavailableVersion("etcd", "3.4.31", machine)).rejects.toThrow("cannot get etcd 3.4.31");
+    await expect(refuseUnavailableVersion("etcd", "3.4.30", machine)).resolves.toBeUndefined();
+    await expect(refuseUnavailableVersion("etcd", "3.5.21", machine)).resolves.toBeUndefined();
   });
 
   test("rejects a version of a program that the drill does not use", async () => {

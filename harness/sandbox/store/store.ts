@@ -157,6 +157,8 @@ export interface StoreConnection extends AsyncDisposable {
   parseMismatchedClusterId?: ((line: string) => string | null) | undefined;
   /** Whether a log line says that the member's peers reject it. Undefined if the store does not log that. */
   isRejectionLogLine?: ((line: string) => boolean) | undefined;
+  /** Whether the line shows a crash at a leader's message that refers to entries which the member lacks. */
+  isBehindLeaderLogLine?: ((line: string) => boolean) | undefined;
 }
 
 /** @internal */
@@ -233,8 +235,8 @@ export interface DamagedKey {
 
 export interface Authentication {
   readonly isEnabled: boolean;
-  /** Changes with every user and role. */
-  readonly revision: string;
+  /** Changes with every user and role. Undefined if the member does not tell. */
+  readonly revision: string | undefined;
 }
 
 export interface ContentsWatchOptions extends Pick<WatchOptions, "openWithinMs" | "signal"> {

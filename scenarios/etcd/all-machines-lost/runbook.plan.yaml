@@ -8,7 +8,7 @@ before:
       name: copy-machine,
       backup: true,
     }
-  - { block: etcdutl snapshot status, on: workstation, readOnly: true }
+  - { block: snapshot status, on: workstation, readOnly: true }
 steps:
   - { block: answers, on: workstation, readOnly: true, timeout: 60s, name: confirm-nobody-answers }
   - { block: systemctl is-active etcd, on: backed-up, readOnly: true }
@@ -30,7 +30,7 @@ reviewed:
   "Every etcd machine is gone: rebuild the cluster from the backup of one machine": daf83b 2766b2
   What it costs: fe5269 b9eb35
   The words in the commands: 0393d4 7ee284
-  "Before: copy one machine": c48206 b0ec01 ecae47 75544d b7b159 ecae47 75544d
+  "Before: copy one machine": c48206 b0ec01 ecae47 75544d 824d29 ecae47 75544d
   1. Confirm that every machine is gone: 7a6d56 1c6a3b ecae47 75544d
   2. Put the copy on the new machine: f6e82f f4792f 75544d ecae47 75544d
   3. Start it: cd36a5 71fd32 f4792f 75544d

@@ -37,6 +37,8 @@ export interface DrillFacts {
   readonly deletesAll: "data" | "machines" | undefined;
   /** Whether the members that the fault does not hit are a majority. */
   readonly sparesQuorum: boolean;
+  /** The version that the drill asks for. Null if an installer decides it, and undefined for Drillbook's default. */
+  readonly etcdVersion?: string | null | undefined;
 }
 
 /** A command of a runbook, with the text around it. */

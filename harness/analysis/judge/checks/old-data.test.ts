@@ -27,6 +27,14 @@ const ended = (change: Partial<OldDataEntry>, ledger = healthy): Ledger =>
   mapEntries(ledger, "old-data", (entry) => (entry.event === "ended" ? { ...entry, ...change } : entry));
 const answering = withStatus("n2", (status) => ({ ...status, answered: true, reason: null, memberId: "12" }));
 
+const crashedAtMessage = ended({ refusals: [], hasCrashedAtMessage: true });
+/** Gives the member on n2 the same id before the fault as after the recovery. */
+const stillListed = (ledger: Ledger): Ledger =>
+  mapEntries(ledger, "cluster-probe", (probe) => ({
+    ...probe,
+    statuses: probe.statuses.map((status) => (status.node === "n2" ? { ...status, memberId: "22" } : status)),
+  }));
+
 const unknownWrite = (ledger: Ledger): Ledger => attempts(ledger, { write: "unknown", writeReason: "deadline" });
 /** Makes the old member report the id of the member that replaced it. */
 const asListed = (change: Partial<MemberStatus>): Ledger =>
@@ -121,6 +129,8 @@ describeCases("one returning member", [
     /is in 5/,
   ],
   ["it exited without logging a refusal", ended({ refusals: [] }), "inconclusive", /logged no refusal/],
+  ["it crashed at a message for its successor", crashedAtMessage, "passed", /no longer a member/],
+  ["it crashed at a message, but is still listed", stillListed(crashedAtMessage), "inconclusive", /logged no refusal/],
   [
     "another member reports no member list",
     withStatus("n1", (status) => ({ ...status, members: null })),

@@ -59,7 +59,8 @@ export function judgeOldData(evidence: Evidence): CheckResult {
     : passed(`${results.map(({ summary }) => summary).join(" ")} The other members were not affected.`);
 }
 
-function judgeOldMember({ all, hostOf, nodes }: Evidence, oldData: OldDataEntry): CheckResult {
+function judgeOldMember(evidence: Evidence, oldData: OldDataEntry): CheckResult {
+  const { all, hostOf, nodes } = evidence;
   const { event, node, refusals, isRunning } = oldData;
   const host = hostOf(node ?? "");
 
@@ -80,6 +81,11 @@ function judgeOldMember({ all, hostOf, nodes }: Evidence, oldData: OldDataEntry)
     );
   }
 
+  // Older releases of etcd crash at a message for their successor before any peer can refuse them.
+  if (oldData.hasCrashedAtMessage && isRunning === false && isUnlisted(evidence, node ?? "")) {
+    return passed(`${subject} is no longer a member, and crashed at a message for its successor.`);
+  }
+
   const probe = all("old-data-probe").at(-1);
   const write = probe?.attempts.find((entry) => entry.node === node)?.write;
   // A refused write counts only if the member was running and responding, since a closed port refuses writes too.
@@ -89,6 +95,15 @@ function judgeOldMember({ all, hostOf, nodes }: Evidence, oldData: OldDataEntry)
   return inconclusive(
     `${subject} did not rejoin, but logged no refusal, so it is not known whether the cluster would refuse it.`,
   );
+}
+
+/** Whether no member list has the id that the node's member had before the fault. */
+function isUnlisted(evidence: Evidence, node: string): boolean {
+  const oldId = firstMemberIdOf(evidence, node);
+  const statuses = evidence.all("old-data-probe").at(-1)?.statuses ?? [];
+  const listedIds = statuses.flatMap(({ members }) => members ?? []).map(({ memberId }) => memberId);
+
+  return oldId !== undefined && listedIds.length > 0 && !listedIds.includes(oldId);
 }
 
 /** Describes the harm done by lost members restarted on pre-fault data. `before` is the last probe before that. */

@@ -90,18 +90,18 @@ async function readJournal(root: Root, ...args: readonly string[]): Promise<stri
   return await exec("journalctl", [DIRECTORY_FLAG, "--quiet", ...args], { cwd: folder.handle });
 }
 
-/** Appends the journal to a file as it grows. Undefined if the machine has lost its journal. */
+/** Prints the journal as it grows, or appends it to a file. Undefined if the machine has lost its journal. */
 export async function followJournal(
   root: Root,
   args: readonly string[],
-  outputFile: string,
+  outputFile?: string,
 ): Promise<SpawnedProgram | undefined> {
   using folder = tryOr(() => resolve(root, JOURNAL_FOLDER), undefined);
   if (folder?.stats.isDirectory() !== true) return undefined;
 
   // Without --merge, newer versions follow only the boot that the journal has last seen.
   const command = ["journalctl", DIRECTORY_FLAG, "--follow", "--merge", ...args];
-  const follower = await spawnProgram(command, { cwd: folder.handle, outputFile });
+  const follower = await spawnProgram(command, { cwd: folder.handle, ...(outputFile !== undefined && { outputFile }) });
   follower.stderr.resume();
   return follower;
 }

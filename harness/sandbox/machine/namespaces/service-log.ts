@@ -2,6 +2,7 @@
 import { fstatSync } from "node:fs";
 import type { Root } from "../disk/resolve.ts";
 import { openLogWithStartLine, readLogFrom, serviceLogPath, type NodeContext } from "../process/process-log.ts";
+import { followLevels } from "./journal-levels.ts";
 import { followJournal } from "./journal.ts";
 
 export interface ServiceLogOptions extends NodeContext {
@@ -22,6 +23,7 @@ export class ServiceLog implements AsyncDisposable {
   readonly #service: string;
 
   #follower: ReturnType<typeof followJournal> = Promise.resolve(undefined);
+  #levelFollower: ReturnType<typeof followLevels> = Promise.resolve(undefined);
   #exitCount = 0;
   #lastExitAtMs = -Infinity;
   /** How far the file was searched for exits, and how many were found. */
@@ -38,10 +40,14 @@ export class ServiceLog implements AsyncDisposable {
 
     // The journal also has the earlier boots, whose lines are in the file already.
     const sinceBoot = `--since=@${this.#options.bootedAtUnixMs / 1000}`;
-    const args = ["--lines=all", sinceBoot, "--output=cat", `--unit=${this.#service}.service`];
+    const filter = ["--lines=all", sinceBoot, `--unit=${this.#service}.service`];
+    const args = [...filter, "--output=cat"];
     const { journalRoot, node, run } = this.#options;
     const file = serviceLogPath(run, node, this.#service);
     this.#follower = this.#follower.then(async (follower) => follower ?? followJournal(journalRoot, args, file));
+    this.#levelFollower = this.#levelFollower.then(
+      async (follower) => follower ?? followLevels(journalRoot, filter, file),
+    );
   }
 
   noteExit(): void {
@@ -56,8 +62,8 @@ export class ServiceLog implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const follower = await this.#follower;
-    follower?.kill("SIGKILL");
+    const followers = await Promise.all([this.#follower, this.#levelFollower]);
+    for (const follower of followers) follower?.kill("SIGKILL");
   }
 
   async #countLoggedExits(): Promise<number> {

@@ -6,9 +6,9 @@
 WITHHELD='<withheld>'
 REDACTED=secret-left-out
 POD_KEYS=(spec containers name image command args volumeMounts mountPath readOnly volumes hostPath path type)
-# The flags and YAML keys that `etcd --help` does not list (server/embed/config.go, 3.5.21 and 3.6.14).
+# The flags and YAML keys that `etcd --help` does not list (server/embed/config.go, 3.4.23, 3.5.21 and 3.6.14).
 UNLISTED_SETTINGS=(config-file {client,peer}-transport-security allowed-{cn,hostname} skip-client-san-verification
-  experimental-snapshot-{catchup,catch-up}-entries)
+  experimental-snapshot-{catchup,catch-up}-entries enable-grpc-gateway log-output)
 
 # The directives that the host's systemd knows, between spaces.
 directives=' '

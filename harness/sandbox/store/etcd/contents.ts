@@ -2,10 +2,11 @@
 import { z } from "zod";
 import type { Item } from "../../../ledger/index.ts";
 import type { TlsTarget } from "../http2/connections.ts";
-import type { Authentication, Contents, ContentsWatchOptions } from "../store.ts";
+import type { Contents, ContentsWatchOptions } from "../store.ts";
 import { hashValue } from "../members.ts";
 import type { Channel, Message, Rpc } from "./channel.ts";
-import { call } from "./call.ts";
+import { readAuthentication } from "./authentication.ts";
+import { call, CALL_TIMEOUT_MS } from "./call.ts";
 import { checkGeneratedKeys, GENERATED_PREFIX, writeGeneratedKeys } from "./generated-keys.ts";
 import { RANGE_RESPONSE, RPC } from "./rpc.ts";
 import { prefixRange } from "./status.ts";
@@ -21,7 +22,6 @@ const PAGE_BYTES = 4_000_000;
 const MAX_PAGE_KEYS = 256;
 
 const ANY_RESPONSE = z.object({});
-const AUTH_RESPONSE = z.object({ enabled: z.boolean().default(false), authRevision: z.string().default("0") });
 const NAMES_RESPONSE = z.object({ names: z.array(z.string()).default([]) });
 const LEASES_RESPONSE = z.object({ leases: z.array(z.object({ ID: z.string() })).default([]) });
 const TTL_RESPONSE = z.object({ TTL: z.string().default("0") });
@@ -89,8 +89,8 @@ function ignoreExisting(error: Error): void {
 
 /** These calls go through Raft, so the member has caught up once they return. */
 async function* listAuth(channel: Channel): AsyncGenerator<Item> {
-  const { enabled } = await call(channel, RPC.authStatus, {}, AUTH_RESPONSE);
-  yield { kind: "setting", name: "authentication", state: enabled ? "on" : "off" };
+  const { isEnabled } = await readAuthentication(channel, CALL_TIMEOUT_MS);
+  yield { kind: "setting", name: "authentication", state: isEnabled ? "on" : "off" };
 
   const users = await call(channel, RPC.userList, {}, NAMES_RESPONSE);
   for (const name of users.names) {
@@ -127,11 +127,6 @@ export function watchContents(target: TlsTarget, options: ContentsWatchOptions):
 
   // With `prev_kv`, one deletion of the generated keys would send all of their values.
   return watchRanges(target, [...requests, prefixRange(GENERATED_PREFIX)], options);
-}
-
-export async function readAuthentication(channel: Channel, timeoutMs: number): Promise<Authentication> {
-  const { authRevision, enabled } = await call(channel, RPC.authStatus, {}, AUTH_RESPONSE, timeoutMs);
-  return { isEnabled: enabled, revision: authRevision };
 }
 
 /** Lists the keys of a range request from this member alone. */

@@ -1,4 +1,4 @@
-/** The parts of etcd's rpc.proto and kv.proto that Drillbook uses. They are the same in etcd 3.5 to 3.7. */
+/** The parts of etcd's rpc.proto and kv.proto that Drillbook uses. etcd 3.4 to 3.7 agree, but 3.4 lacks AuthStatus. */
 import { parse } from "protobufjs";
 import { z } from "zod";
 import type { RpcReply, Rpc } from "./channel.ts";
@@ -107,6 +107,7 @@ export const RPC = {
   leases: defineRpc("Lease/LeaseLeases", "Empty", "LeaseLeasesResponse"),
   leaseTimeToLive: defineRpc("Lease/LeaseTimeToLive", "Lease", "LeaseTimeToLiveResponse"),
   authStatus: defineRpc("Auth/AuthStatus", "Empty", "AuthStatusResponse"),
+  authenticate: defineRpc("Auth/Authenticate", "Named", "HeaderOnly"),
   userAdd: defineRpc("Auth/UserAdd", "UserAddRequest", "HeaderOnly"),
   userGrantRole: defineRpc("Auth/UserGrantRole", "GrantRoleRequest", "HeaderOnly"),
   userList: defineRpc("Auth/UserList", "Empty", "Names"),

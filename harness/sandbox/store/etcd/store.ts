@@ -2,12 +2,19 @@ import type { MemberStatus } from "../../../ledger/index.ts";
 import { currentUrl } from "../moved-hosts.ts";
 import type { BackingStore, ClusterNode, ConnectOptions, StoreConnection } from "../store.ts";
 import { clientTlsContext } from "../tls-context.ts";
+import { readAuthentication } from "./authentication.ts";
 import { openChannel, type Channel } from "./channel.ts";
 import { etcdClient } from "./client.ts";
-import { etcdContents, readAuthentication, watchContents } from "./contents.ts";
+import { etcdContents, watchContents } from "./contents.ts";
 import { dataPartOf, ETCD_FILES } from "./files.ts";
 import { compareWithLearner } from "./learner.ts";
-import { isFatalLogLine, isRejectionLogLine, parseMismatchedClusterId, warningIn } from "./log.ts";
+import {
+  isBehindLeaderLogLine,
+  isFatalLogLine,
+  isRejectionLogLine,
+  parseMismatchedClusterId,
+  warningIn,
+} from "./log.ts";
 import { parseReply, RPC, VERSION_RESPONSE } from "./rpc.ts";
 import { scanKeys, fetchStatus } from "./status.ts";
 import { openWatch } from "./watch.ts";
@@ -101,6 +108,7 @@ async function connect({ mayHash, nodes, reach, run }: ConnectOptions): Promise<
       }),
     isFatalLogLine,
     isRejectionLogLine,
+    isBehindLeaderLogLine,
     parseMismatchedClusterId,
     [Symbol.asyncDispose]: async () => {
       for (const channel of openChannels) channel[Symbol.dispose]();

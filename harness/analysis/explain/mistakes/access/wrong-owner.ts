@@ -16,6 +16,9 @@ import { loggedProblemsOf, wordsOf } from "../../facts/member-problems.ts";
 import type { Mistake } from "../mistake.ts";
 import { restoreNotUsed } from "../restore/restore-not-used.ts";
 
+/** etcd 3.4 gives no reason if it cannot list its data directory (etcdmain/etcd.go). */
+const NO_ACCESS = /permission denied|^error listing data dir/i;
+
 export const wrongOwner: Mistake = {
   id: "wrong-owner",
   source: "https://github.com/rancher/rke2/issues/6466",
@@ -60,7 +63,7 @@ function failsOtherwise(run: FailedRun, member: StartedMember): boolean {
   // With --data, the log's text is hidden. Then only a step that has taken the access away is evidence.
   if (problem.message === LEFT_OUT) return blame(run, member.start, member.node)?.steps.length === 0;
 
-  return !/permission denied/i.test(wordsOf(problem));
+  return !NO_ACCESS.test(wordsOf(problem));
 }
 
 function blame(run: FailedRun, start: MemberState, where: string): Omit<Diagnosis, "summary"> | undefined {

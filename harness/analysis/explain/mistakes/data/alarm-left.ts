@@ -11,6 +11,7 @@ import type { Mistake } from "../mistake.ts";
 import { notReloaded } from "../services/not-reloaded.ts";
 import { quotaLowered } from "../settings/quota-lowered.ts";
 import { settingIgnored } from "../settings/setting-ignored.ts";
+import { missingBumpOf } from "../restore/bump-support.ts";
 import { QUOTA } from "../sources.ts";
 
 const DISARM = "etcdctl alarm disarm";
@@ -72,8 +73,9 @@ function blameNoSpace(run: FailedRun, members: readonly MemberFacts[]): Omit<Dia
   const restores = members.flatMap(({ restore }) => restore ?? []);
   if (restores[0] !== undefined && !hasAlarmAppearedSince(run, restores[0].atMs)) {
     // After a restore with --mark-compacted, etcdctl compact fails with "required revision has been compacted".
-    const compactFirst =
-      "If you restore without --mark-compacted, first run etcdctl compact with the current revision.";
+    const condition =
+      missingBumpOf(run.ledger) === undefined ? "If you restore without --mark-compacted, first" : "First";
+    const compactFirst = `${condition} run etcdctl compact with the current revision.`;
     return {
       steps: stepsOf(restores),
       action: "restored the alarm with the snapshot.",

@@ -4,8 +4,9 @@ import { entriesOf } from "../../../../ledger/index.ts";
 import { backupsOf, backupStartOf } from "../../../measure/index.ts";
 import type { FailedRun } from "../../diagnosis.ts";
 import { startedMembers, type StartedMember } from "../../facts/members.ts";
-import type { Mistake, WrittenCommand } from "../mistake.ts";
+import type { DrillFacts, Mistake, WrittenCommand } from "../mistake.ts";
 import { RECOVERY } from "../sources.ts";
+import { missingBumpIn, missingBumpOf, RELEASES_WITH_BUMP, type MissingBump } from "./bump-support.ts";
 import { restoredIntoLiveCluster, restoresIntoLiveCluster } from "./restored-into-live-cluster.ts";
 
 const BUMP = 1_000_000_000n;
@@ -26,7 +27,7 @@ export const noRevisionBump: Mistake = {
     return {
       severity: "note",
       message: "Restoring a backup causes a revision rollback, so open watches miss writes.",
-      fix: `Restore with ${FLAGS}.`,
+      fix: fixInNote(command.drill?.etcdVersion),
     };
   },
 
@@ -49,6 +50,9 @@ export const noRevisionBump: Mistake = {
     const mayBeBumped = members.length === 0 || members.some((member) => isAheadOfBackup(run, member));
     const isBumpEnough = !members.some((member) => isBehind(run, member, BUMP));
 
+    const missingBump = missingBumpOf(run.ledger);
+    const fix = missingBump === undefined ? `restore with ${FLAGS}.` : fixWithoutBump(missingBump);
+
     const hasRecovered = run.timeline.steadyAgainSinceMs !== null;
     const outage = hasRecovered ? staleClients : undefined;
 
@@ -56,12 +60,26 @@ export const noRevisionBump: Mistake = {
       summary: outage ?? "The restore caused a revision rollback in etcd.",
       steps: stepsOf(members.map(({ restore }) => restore)),
       action: mayBeBumped ? "restored without a large enough revision bump." : "restored without a revision bump.",
-      fix: isBumpEnough ? `restore with ${FLAGS}.` : undefined,
+      fix: isBumpEnough ? fix : undefined,
       checkId: "revision-monotonic",
       background: isBackup ? describeBackupAge(run, members) : undefined,
     };
   },
 };
+
+function fixInNote(version: DrillFacts["etcdVersion"]): string {
+  if (version === null) return `Restore with ${FLAGS}, which needs ${RELEASES_WITH_BUMP}.`;
+
+  const missingBump = version === undefined ? undefined : missingBumpIn(version);
+  return missingBump === undefined ? `Restore with ${FLAGS}.` : fixWithoutBump(missingBump);
+}
+
+function fixWithoutBump({ firstRelease, version }: MissingBump): string {
+  return (
+    `etcd ${version} cannot bump the revision. After the restore, restart every client that watches etcd. ` +
+    `Or upgrade to ${firstRelease} or later, and restore with ${FLAGS}.`
+  );
+}
 
 /** Teams often doubt this finding, because the same restore worked when they tried it by hand. */
 function describeBackupAge({ ledger, timeline }: FailedRun, members: readonly StartedMember[]): string | undefined {

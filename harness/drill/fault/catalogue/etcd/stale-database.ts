@@ -19,6 +19,7 @@ const START_TIMEOUT_MS = 90_000;
 
 /** server/etcdserver/bootstrap.go, recoverSnapshot. */
 const ETCD_ERROR = "failed to recover v3 backend from snapshot";
+const ETCD_3_4_ERROR = "recovering backend from snapshot error";
 
 /** The contents of a member's database file at an earlier time. */
 export interface DatabaseCopy {
@@ -80,8 +81,11 @@ function lastSnapshotOf(node: ClusterNode): string | undefined {
 
 const logsError = onEveryNode(async (node, context) =>
   eventually(context, START_TIMEOUT_MS, async () => {
-    const seen = (await readLog(node)).includes(ETCD_ERROR);
-    return { seen, detail: `etcd has ${seen ? "" : "not "}logged "${ETCD_ERROR}"` };
+    const log = await readLog(node);
+    const error = log.includes(ETCD_3_4_ERROR) ? ETCD_3_4_ERROR : ETCD_ERROR;
+
+    const seen = log.includes(error);
+    return { seen, detail: `etcd has ${seen ? "" : "not "}logged "${error}"` };
   }),
 );
 
