@@ -15,6 +15,7 @@ async function interview(flags: ChoiceFlags) {
   using folder = mkdtempDisposableSync(join(tmpdir(), "drillbook-choices-"));
   const cwd = folder.path;
   writeFileSync(join(cwd, "r.sh"), SCRIPT);
+  writeFileSync(join(cwd, "install.sh"), "true");
 
   const stream = new PassThrough();
   const terminal = { cwd, environment: {}, stdout: stream, stderr: stream };
@@ -44,6 +45,14 @@ test("accepts a disaster that the menu leaves out with --fault", async () => {
   const { drill } = await createDrill({ platform: "etcd", fault: "majority-data-lost", members: "3" });
 
   expect(drill).toContain('loseData({ targets: "majority" })');
+});
+
+test.each(["quorum-loss", "quota-full"])("leaves etcd's options to the installer for %s", async (fault) => {
+  const hosts = "kv-1=192.0.2.21,kv-2=192.0.2.22,kv-3=192.0.2.23";
+  const { choice, output } = await interview({ install: "install.sh", hosts, fault, backup: "none" });
+
+  assert(choice !== undefined, output);
+  expect(renderDrillModule("r.sh", choice, String)).toMatch(/cluster: etcd\(\{ site: "[^"]+" \}\)/);
 });
 
 test("only offers an application, whatever the runbook calls", async () => {

@@ -6,12 +6,13 @@ import { withinLimits } from "../../runner/load/within-limits.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 import {
   chooseMachines,
+  isInstalled,
   listsHosts,
   platformOfSite,
   type MachineFlags,
   type MachineChoice,
 } from "./choose-machines.ts";
-import { PLATFORMS, type DrillChoice, type PlatformChoice } from "./drill-module.ts";
+import { PLATFORMS, QUOTA_BYTES, type DrillChoice, type PlatformChoice } from "./drill-module.ts";
 import { chooseObjectives, type Objectives } from "./choose-objectives.ts";
 import { chooseBackup, type BackupFlags } from "./choose-backup.ts";
 import { chooseCalls } from "./choose-calls.ts";
@@ -161,6 +162,12 @@ async function chooseDisaster(
   });
 
   const disaster = disasters.find(({ name }) => name === chosen);
+  if (disaster?.needsSmallQuota === true && isInstalled(machines)) {
+    context.interview.say(
+      `This disaster needs a small quota. In site.yaml, make your installer set quota-backend-bytes to ${QUOTA_BYTES}.`,
+    );
+  }
+
   // Only a site's members have the names that a runbook may use.
   return disaster && listsHosts(machines) ? chooseTarget(disaster, cluster.members, context.interview) : disaster;
 }

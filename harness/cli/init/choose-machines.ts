@@ -142,6 +142,11 @@ export function listsHosts({ site }: MachineChoice = {}): boolean {
   return site !== undefined && site.hosts.length > 0;
 }
 
+/** Whether the team's installer builds the machines. It then decides etcd's version, settings and certificates. */
+export function isInstalled({ site }: MachineChoice = {}): boolean {
+  return site?.install !== undefined;
+}
+
 /** Undefined if there is no site, or if it does not tell. @throws DrillError `usage` if it cannot be loaded. */
 export function platformOfSite(flags: MachineFlags, cwd: string): string | undefined {
   const folder = flags.site ?? USUAL_FOLDER;

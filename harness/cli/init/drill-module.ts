@@ -7,12 +7,12 @@ import { druid, etcd, hypershift, kind, microk8s, rke, type Platform } from "../
 import type { Code } from "../../runbook/index.ts";
 import type { BackupChoice } from "../../runbook/skeleton/index.ts";
 import { renderBackupJob } from "./backup-job.ts";
-import { listsHosts, type MachineChoice } from "./choose-machines.ts";
+import { isInstalled, listsHosts, type MachineChoice } from "./choose-machines.ts";
 import type { Objectives } from "./choose-objectives.ts";
 import type { Choice } from "../read/prompts.ts";
 
 /** Small enough to be filled in a drill. */
-const QUOTA_BYTES = String(16 * 1024 * 1024);
+export const QUOTA_BYTES = String(16 * 1024 * 1024);
 
 /** A platform, by the name of its function. */
 export interface PlatformChoice extends Choice {
@@ -29,7 +29,9 @@ export const PLATFORMS: readonly PlatformChoice[] = [
     value: "etcd",
     description: "etcd under systemd",
     create: (machines, members = 3) =>
-      etcd({ ...machines, ...(!listsHosts(machines) && { members }), authorityKey: "with-members" }),
+      isInstalled(machines)
+        ? etcd(machines)
+        : etcd({ ...machines, ...(!listsHosts(machines) && { members }), authorityKey: "with-members" }),
     sizes: [1, 3, 5, 7],
     smallQuota: { flags: [`--quota-backend-bytes=${QUOTA_BYTES}`] },
   },
@@ -201,6 +203,7 @@ function clusterOptions(
   const quota = disaster.needsSmallQuota === true ? platform.smallQuota : undefined;
   if (platform.value === "kind") return { ...layout, version, ...quota };
   if (platform.value !== "etcd") return {};
+  if (isInstalled(machines)) return layout;
 
   return {
     ...layout,
