@@ -34,7 +34,7 @@ export async function followLevels(
 }
 
 /** Formats a journal entry as etcd's logger, capnslog, does for a terminal: `C | etcdmain: MESSAGE`. */
-export function lineWithLevel(json: string): string | undefined {
+function lineWithLevel(json: string): string | undefined {
   const entry = tryOr(() => ENTRY.parse(JSON.parse(json)), undefined);
   return entry && `${LETTER_BY_PRIORITY[entry.PRIORITY]} | ${entry.PACKAGE}: ${entry.MESSAGE.trimEnd()}`;
 }
