@@ -1,14 +1,14 @@
 /** Boots real machines from Debian's image. */
 import { join } from "node:path";
-import { expect, test, type TestContext } from "vitest";
+import { expect, test } from "vitest";
+import { baseImageOrSkip } from "../../../../fixtures/machine/base-image.ts";
 import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
-import { DrillError, type RunContext } from "../../../core/index.ts";
+import type { RunContext } from "../../../core/index.ts";
 import { openProcessSubstrate } from "../kinds.ts";
 import { stateFolder } from "../process/paths.ts";
 import { privateFolder } from "../process/private-folder.ts";
 import { runOn } from "../run-on.ts";
-import type { BaseImage, MachineDriver } from "../substrate.ts";
-import { prepareBaseImage } from "./unpack-image.ts";
+import type { MachineDriver } from "../substrate.ts";
 
 /** Builds and installs a package whose maintainer script adds a user and starts a service, as Debian's helpers do. */
 const INSTALL_PACKAGE = `
@@ -23,22 +23,12 @@ dpkg-deb --build . ../napper.deb
 apt-get install --yes /tmp/napper.deb
 `;
 
-async function imageOrSkip(context: TestContext): Promise<BaseImage> {
-  try {
-    const options = { progress: console.error, signal: context.signal };
-    return (await prepareBaseImage("debian:13", options)).baseImage;
-  } catch (error) {
-    if (error instanceof DrillError && error.code === "skipped") context.skip(error.message);
-    throw error;
-  }
-}
-
 function shellOf(machine: MachineDriver, run: RunContext): (command: string) => Promise<string> {
   return async (command) => (await runOn(machine, command, { ...run, timeoutMs: 100_000 })).trim();
 }
 
 test("boots a server with the image's system, on which packages install and start their services", async (context) => {
-  const baseImage = await imageOrSkip(context);
+  const baseImage = await baseImageOrSkip(context);
   await using scratch = scratchRun(stateFolder());
   await using substrate = await openProcessSubstrate({ ...scratch, baseImage });
 
@@ -58,7 +48,7 @@ test("boots a server with the image's system, on which packages install and star
 });
 
 test("boots a later run from saved disks, and replaces a machine with a blank one", async (context) => {
-  const baseImage = await imageOrSkip(context);
+  const baseImage = await baseImageOrSkip(context);
   using folder = privateFolder(stateFolder());
   const savedDisks = join(folder.path, "disks");
 

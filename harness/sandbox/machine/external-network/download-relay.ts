@@ -64,7 +64,7 @@ export async function relayDownload(
     return;
   }
 
-  const { [CACHED_HEADER]: cached, [REFUSAL_HEADER]: refusal, ...answerHeaders } = answer.headers;
+  const { [CACHED_HEADER]: cached, [REFUSAL_HEADER]: refusal, "transfer-encoding": _own, ...passed } = answer.headers;
   if (typeof refusal === "string") {
     refuse(response, JSON.parse(decodeURIComponent(refusal)) as DownloadRefusal, options);
     return;
@@ -75,7 +75,8 @@ export async function relayDownload(
     options.recordBlocked({ destination: url.host, download: { reason: "credentials", detail: `HTTP ${status}` } });
   }
 
-  response.writeHead(status, answerHeaders);
+  // apt would otherwise queue requests on one connection, and a refusal of one would end them all.
+  response.writeHead(status, { ...passed, connection: "close" });
   const { bytes, hasBrokenOff } = await copyBody(answer, response, { clock, signal });
   if (hasBrokenOff) {
     refuse(response, { destination: url.host, reason: "unreachable", detail: "the transfer broke off" }, options);
