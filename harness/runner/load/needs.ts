@@ -17,9 +17,10 @@ export function needsDocker(needs: readonly string[]): boolean {
   return needs.some((need) => need in DOCKER_ONLY);
 }
 
-/** The packages that a drill needs in Drillbook's image. Machines in Docker get them from an image of their own. */
+/** The packages that a drill needs in Drillbook's image. Machines in Docker or from a `baseImage` have an image of their own. */
 export function runnerPackagesOf(drill: NeedyDrill): readonly string[] {
-  return needsDocker(needsOf(drill)) ? [] : (drill.platform.site?.packages ?? []);
+  const { baseImage, packages = [] } = drill.platform.site ?? {};
+  return baseImage !== undefined || needsDocker(needsOf(drill)) ? [] : packages;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Validates and parses `install` of site.yaml: the team's own scripts and playbooks that build the cluster. */
 import { existsSync } from "node:fs";
+import { isIP } from "node:net";
 import { dirname, relative } from "node:path";
 import { parse, type Tags } from "yaml";
 import { DrillError, isInside, withTagsAsArgument, type YamlPath } from "../../core/index.ts";
@@ -75,6 +76,7 @@ export function* installProblems(yaml: SiteYaml, folder: SiteFolder): Generator<
 
     yield { path: [field], message: "needs the image of your servers. Add a line such as `baseImage: debian:13`." };
   }
+  yield* downloadProblems(yaml);
   if (yaml.install === undefined) return;
 
   yield* replacementProblems(yaml, folder);
@@ -129,6 +131,21 @@ function* replacementProblems(yaml: SiteYaml, folder: SiteFolder): Generator<Pro
 
     const fix = `Remove ${folder.nameOf(`hosts/${name}`)}, or copy its files in a script under \`install\``;
     yield { path: ["hosts", name], message: `has files of its own, but \`install\` starts on blank machines. ${fix}.` };
+  }
+}
+
+/** The download proxy would refuse these hosts anyway. */
+function* downloadProblems({ downloads = [], hosts }: SiteYaml): Generator<Problem> {
+  const ownNames = new Set(Object.entries(hosts).flatMap(([name, { aliases = [] }]) => [name, ...aliases]));
+
+  for (const [index, host] of downloads.entries()) {
+    const path = ["downloads", index];
+    if (isIP(host) !== 0) {
+      yield { path, message: "expected a host name. The machines cannot download from an address." };
+    }
+    if (ownNames.has(host)) {
+      yield { path, message: "is a host of this site, which a test machine replaces. Remove it." };
+    }
   }
 }
 
