@@ -40,7 +40,10 @@ export async function captureInstallation(machines: BlankMachines, site: Site, f
   addSecretsOf(installedSite);
 
   const cluster = { platform: platformOn(installedSite, machines.platform), units, run };
-  const { authorities, clients } = selectCertificates(await collectPemFiles(machines, cluster.platform), cluster.platform);
+  const { authorities, clients } = selectCertificates(
+    await collectPemFiles(machines, cluster.platform),
+    cluster.platform,
+  );
   const hasTls = cluster.platform.member.tls?.client !== false;
   const client = hasTls ? await chooseClient(cluster, clients) : undefined;
   await awaitHealthyCluster(cluster, client);
@@ -88,7 +91,10 @@ function platformOn(site: Site, provisional: Platform): Platform {
   }
 }
 
-async function collectPemFiles({ nodes, run, workstation }: BlankMachines, platform: Platform): Promise<readonly PemFile[]> {
+async function collectPemFiles(
+  { nodes, run, workstation }: BlankMachines,
+  platform: Platform,
+): Promise<readonly PemFile[]> {
   const drivers = [workstation, ...nodes.map(({ machine }) => machine)];
   const named = pathsOfSettings(platform, TLS_FILE_SETTINGS);
 

@@ -105,7 +105,11 @@ export function pathsOfSettings(platform: Platform, settings: readonly string[])
   });
 }
 
-function filesOfSettings(files: readonly ParsedFile[], platform: Platform, settings: readonly string[]): readonly ParsedFile[] {
+function filesOfSettings(
+  files: readonly ParsedFile[],
+  platform: Platform,
+  settings: readonly string[],
+): readonly ParsedFile[] {
   const named = pathsOfSettings(platform, settings);
   return files.filter((file) => named.some(({ machine, path }) => file.machine === machine && file.path === path));
 }
