@@ -20,7 +20,11 @@ export function uncheckedList({ callsEtcd, checkedWith, drill }: Findings): read
     items.push("Whether the runbook fits a drill's machines, because no drill uses it. Choose one with --drill.");
   }
 
-  if (callsEtcd && checkedWith === null) {
+  if (drill?.platform.site?.install !== undefined) {
+    items.push(
+      "Whether the runbook fits what your installer builds: the members, and etcd's subcommands, flags, certificates and variables. `read` starts no machine, so only `run` checks these.",
+    );
+  } else if (callsEtcd && checkedWith === null) {
     const program = ["etcd", pinnedEtcdVersion(drill?.platform)].join(" ").trim();
     items.push(
       `Whether etcd accepts the runbook's subcommands and flags, because ${program} is not installed yet. The first drill installs it, and so does --fail-on.`,

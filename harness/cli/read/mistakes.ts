@@ -102,7 +102,9 @@ async function withUnknownCommands(
   await refuseUnavailableEtcd(drill?.platform);
 
   const { cliSyntax } = STORES.etcd;
-  const installed = calls.length === 0 ? [] : await findEtcd(drill?.platform);
+  // Only the machines of a site with `install` have its etcd.
+  const hasInstaller = drill?.platform.site?.install !== undefined;
+  const installed = calls.length === 0 || hasInstaller ? [] : await findEtcd(drill?.platform);
   const paths = Object.fromEntries(installed.map(({ name, path }) => [name, path]));
 
   // Only a drill says which version of etcd the runbook is for.

@@ -32,6 +32,8 @@ interface Disaster {
   readonly needsSmallQuota?: boolean;
   /** Set if the recovery signs certificates. */
   readonly needsAuthorityKey?: boolean;
+  /** Offers it only if the site has a `baseImage` (true), or only if it has none (false). Default: on any site. */
+  readonly onBaseImage?: boolean;
   /** Set if only an `application` can show what it has destroyed. */
   readonly needsApplication?: boolean;
 }
@@ -112,9 +114,11 @@ export function faultType<Options extends object | void = void>(
 /** The disasters of all loaded faults that fit the platform, by name. */
 export function disastersOf(platform: Platform): readonly OfferedDisaster[] {
   const features = featuresOf(platform);
+  const hasBaseImage = platform.site?.baseImage !== undefined;
 
   return [...FAULT_TYPES.values()]
     .flatMap((type) => type.disasters())
+    .filter(({ onBaseImage = hasBaseImage }) => onBaseImage === hasBaseImage)
     .filter(({ fault: { requires = [] } }) => requires.every((feature) => features.includes(feature)))
     .toSorted((a, b) => a.name.localeCompare(b.name, "en"));
 }

@@ -36,6 +36,9 @@ export function* checkReplacedMember({ location, planned }: CommandInContext, en
   if (env === null || planned.part !== "recovery" || !env.roles.recovery.includes("failed")) return;
 
   const { faultTargets = [], members, inventory } = env;
+  // The host may get no member from the installer. The run asks again once it is known.
+  if (inventory?.isProvisional === true) return;
+
   const operands = /\b(?:member add|remove-node|delete node) (?:\\\n|[^\n;|&])*/.exec(planned.command)?.[0] ?? "";
   const withoutEndpoints = operands.replaceAll(/--endpoints[= ]\S+/g, "");
   const hosts = inventory?.hosts ?? new Map(members.map((member) => [member, member]));

@@ -87,8 +87,10 @@ function* checkVariables(
       if (sourced.assigned.has(name)) continue;
 
       const question = ask("unset-variable", location, { subject: name });
-      const message = `Nothing sets $${name}, unless a sourced file does.`;
-      yield sourced.hasAny ? { ...question, severity: "warning", message } : question;
+      const hasInstaller = env?.inventory?.hasInstaller === true;
+      const setter = sourced.hasAny ? "a sourced file" : "a profile that your installer writes";
+      const message = `Nothing sets $${name}, unless ${setter} does.`;
+      yield sourced.hasAny || hasInstaller ? { ...question, severity: "warning", message } : question;
     }
   }
 }
@@ -123,7 +125,9 @@ function* checkEtcdctlVariables(
   const hasEndpointsVariable = hasVariable("ETCDCTL_ENDPOINTS");
   const tlsCalls = calls.filter((call) => hasEndpointsVariable || !callsPlainLoopback(call, env));
   const hasTls = env.member?.tls?.client !== false;
-  if (hasTls && tlsCalls.some(needsCertificate) && !hasCertificate) {
+  // An installer may put the certificates into a profile, or into a script around etcdctl.
+  const isKnown = env.inventory?.hasInstaller !== true;
+  if (isKnown && hasTls && tlsCalls.some(needsCertificate) && !hasCertificate) {
     yield ask("no-certificates", location, { subject: "ETCDCTL_*" });
   }
 

@@ -188,9 +188,14 @@ function withRequestedMember(drill: Drill, { member }: RunRequest): Drill {
   if (members.length === 0) {
     throw badInput(`--member needs a fault with targets: "one", which ${drillName(drill)} does not have.`);
   }
-  if (!members.includes(member)) throw badInput(`--member: ${unknownName("member", member, members)}`);
+  if (members.includes(member)) return { ...drill, chosenMember: member };
 
-  return { ...drill, chosenMember: member };
+  const { site } = drill.platform;
+  const host = site?.installation && site.hosts.find(({ name, isSpare }) => name === member && !isSpare);
+  if (host !== undefined) {
+    throw badInput(`${host.place}: your installer puts no member on ${member}. Mark this host with \`spare: true\`.`);
+  }
+  throw badInput(`--member: ${unknownName("member", member, members)}`);
 }
 
 function withRequestedData(drill: Drill, { data: snapshot, size: gigabytes }: RunRequest): Drill {

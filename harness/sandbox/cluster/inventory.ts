@@ -29,6 +29,8 @@ export interface Inventory {
   readonly hasSetup: boolean;
   /** Whether the site's own installer builds the machines. Default: false. */
   readonly hasInstaller?: boolean;
+  /** Whether that installer has not run yet, so that any host may turn out to have no member. */
+  readonly isProvisional?: boolean;
   /**
    * What describes the machines: the user's site, the defaults of a platform that takes a site, or the platform's code.
    */
@@ -51,6 +53,7 @@ export function inventoryOf(platform: Platform): Inventory {
     canDownload: site?.baseImage !== undefined,
     hasSetup: site?.setup !== undefined,
     hasInstaller: site?.install !== undefined,
+    isProvisional: site?.install !== undefined && site.installation === undefined,
     origin: originOf(platform),
   };
 }

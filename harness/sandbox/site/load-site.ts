@@ -10,6 +10,7 @@ import { BUILT_IN_HOST_NAMES, SITE_SCHEMA, type SiteYaml } from "./schema.ts";
 import { SiteFolder } from "./site-folder.ts";
 import type { Site, SiteHost, SiteStub } from "./site.ts";
 import { parseStub, stubProblem } from "./stubs.ts";
+import { refuseTemplates } from "./templates.ts";
 
 const SITE_FILE = "site.yaml";
 /** A machine has these in its memory, or empties them at boot. */
@@ -64,6 +65,7 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
   );
   const kubeadmFile = parseFile(kubeadm, folder, (name, content) => ({ file: name, content }));
   refusePlaceholders(kubeadmFile === undefined ? hostFiles : [...hostFiles, kubeadmFile]);
+  refuseTemplates(hosts);
 
   return withInstallation({
     folder: folder.path,

@@ -5,7 +5,8 @@ import type { SiteFile } from "./site.ts";
 /** Stands for a withheld argument. It is one plain word in a unit, a shell and YAML. withhold-arguments.sh writes it. */
 export const PLACEHOLDER = "__WITHHELD__";
 
-const COMMENT = /^\s*[#;]/;
+/** A comment in a unit, an environment file or YAML. */
+export const COMMENT: RegExp = /^\s*[#;]/;
 
 interface NamedFile {
   /** Its name in messages. */

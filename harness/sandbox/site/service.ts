@@ -66,6 +66,19 @@ export function filesNamedBy(host: Host, unitFiles: readonly [string, ...string[
   return [...environmentFilesIn(unit.directives), configFileOf(unit)].filter((path) => path !== undefined);
 }
 
+/**
+ * The units whose start command names a program, with their drop-ins and the files that they name. Unlike `findService`,
+ * it accepts files that systemd or the program would reject.
+ */
+export function settingFilesOf(host: Host, program: string): readonly string[] {
+  return serviceNamesOf(host).flatMap((name) => {
+    const unit = readUnit(host, name, unitFilesOf(host, name));
+    if (!unit.command.some((word) => posix.basename(word) === program)) return [];
+
+    return [...unit.unitFiles, ...unit.environmentFiles, configFileOf(unit)].filter((path) => path !== undefined);
+  });
+}
+
 function serviceNamesOf({ files }: Host): readonly string[] {
   const units = Object.keys(files).filter(
     (path) => UNIT_FOLDERS.includes(posix.dirname(path)) && path.endsWith(".service"),

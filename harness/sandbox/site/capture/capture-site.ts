@@ -60,6 +60,11 @@ export async function captureSite(destinations: readonly string[], options: Capt
   const folder = new SiteFolder(options.folder, options.cwd);
   const update = new SiteUpdate(folder);
   const site = update.readYaml(SITE_FILE, {});
+  if (site.has("install")) {
+    const reason = `${folder.nameOf(SITE_FILE)} has \`install\`, so every drill gets its settings from your installer`;
+    throw badInput(`This site needs no capture: ${reason}. To capture into another directory, pass --site.`);
+  }
+
   const before = site.has("hosts") ? parseInput(folder.nameOf(SITE_FILE), SITE_SCHEMA, site.toJS()) : undefined;
   const listed = before?.hosts ?? {};
   const record = readRecord(update);

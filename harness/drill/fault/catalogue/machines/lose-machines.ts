@@ -42,6 +42,13 @@ interface MachineLossOptions extends LossOptions {
 const options = { targets: TARGETS_SCHEMA };
 const KUBELET_RESTARTS = "the kubelet starts the containers again by itself";
 
+const JOIN_FAILS = {
+  name: "join-fails",
+  title: "A new machine cannot join, because its old member is still listed",
+  scope: "one-member",
+  options: { targets: "a-follower" },
+} as const;
+
 /**
  * Kills the members in `targets` (SIGKILL) and deletes their data directories. Backups and other files are kept.
  * @example
@@ -66,6 +73,8 @@ export const loseData = faultType(
         options: { targets: "majority" },
         resembles: "loseMajority",
       },
+      // A replacement would be the blank image. But a machine that tries to join has etcd installed, and only lacks data.
+      { ...JOIN_FAILS, onBaseImage: true },
       {
         name: "member-data-lost",
         title: "One member loses its data",
@@ -177,7 +186,8 @@ function dataLossDefaults(targets: Targets, platform: FaultPlatform): DrillDefau
 
 /**
  * Deletes the machines in `targets` with their disks. Each is replaced by an empty one with the same name and
- * programs, and by default the same address. The old member remains in the member list.
+ * programs, and by default the same address. On a site with `baseImage`, it is the blank image, without etcd. The old
+ * member remains in the member list.
  * @example
  * loseMachines({ targets: "one", newAddresses: true });
  */
@@ -195,12 +205,7 @@ export const loseMachines = faultType(
         destroysBackups: true,
         needsAuthorityKey: true,
       },
-      {
-        name: "join-fails",
-        title: "A new machine cannot join, because its old member is still listed",
-        scope: "one-member",
-        options: { targets: "a-follower" },
-      },
+      { ...JOIN_FAILS, onBaseImage: false },
       {
         name: "all-machines-lost",
         title: "All members' machines are replaced by empty ones",
