@@ -170,11 +170,15 @@ fail_for_wrapper() {
 
 # Usage: service_of PID. Prints nothing if the process belongs to no system service.
 service_of() {
-  local cgroup
+  local cgroup confirmed root
   cgroup=$(sed -En 's,^[0-9]+:(name=systemd)?:((/.*)?/system\.slice/.*\.service)$,\2,p' "/proc/$1/cgroup" | sed -n 1p)
+  [[ $cgroup ]] || return 0
 
   # Users can give their own cgroups any name, so systemd must confirm it.
-  if [[ $cgroup && $(property "${cgroup##*/}" ControlGroup) == "$cgroup" ]]; then echo "${cgroup##*/}"; fi
+  confirmed=$(property "${cgroup##*/}" ControlGroup)
+  # A shell that Drillbook opens on a drill's machine is outside systemd's cgroup namespace, and sees longer paths.
+  root=$(sed -En 's,^0::(.*)/init\.scope$,\1,p' /proc/1/cgroup)
+  if [[ $cgroup == "$confirmed" || $cgroup == "$root$confirmed" ]]; then echo "${cgroup##*/}"; fi
 }
 
 # Usage: unit_files_of UNIT
