@@ -20,7 +20,11 @@ function hostWith(name: string, clientUrl: string, version = "3.5.16"): Installe
   const command = `/opt/etcd --name ${name} --data-dir /data --listen-client-urls ${clientUrl} ${peerUrls}`;
   const content = `[Unit]\nRequires=chrony.service\n[Service]\nExecStart=${command}\n`;
 
-  return { files: { "/etc/systemd/system/kv.service": { content, mode: 0o644 } }, installedNames: [`${name}.internal`], version };
+  return {
+    files: { "/etc/systemd/system/kv.service": { content, mode: 0o644 } },
+    installedNames: [`${name}.internal`],
+    version,
+  };
 }
 
 function installedPlatform(fields: Partial<InstallationRecord> = {}): Platform {

@@ -1,7 +1,7 @@
 /** Turns freshly installed machines into a site that a drill can load. */
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { DrillError, messageOf, runSecrets, shellQuote, tryOr } from "../../../core/index.ts";
+import { DrillError, runSecrets, shellQuote, tryOr } from "../../../core/index.ts";
 import { programGroupOf, refuseOldVersion } from "../../programs/index.ts";
 import {
   asInstalled,
@@ -16,7 +16,13 @@ import { storeOf } from "../../store/index.ts";
 import { machineOf } from "../machine-of.ts";
 import type { Platform } from "../platform.ts";
 import type { BlankMachines } from "../start-cluster.ts";
-import { pathsOfSettings, readPemFiles, selectCertificates, type PemFile } from "./installed-certificates.ts";
+import {
+  pathsOfSettings,
+  readPemFiles,
+  requireAddressesInCertificates,
+  selectCertificates,
+  type PemFile,
+} from "./installed-certificates.ts";
 import { awaitHealthyCluster, chooseClient } from "./installed-health.ts";
 import { awaitEtcdUnits, installationError, type InstalledUnit } from "./installed-units.ts";
 
@@ -40,11 +46,11 @@ export async function captureInstallation(machines: BlankMachines, site: Site, f
   addSecretsOf(installedSite);
 
   const cluster = { platform: platformOn(installedSite, machines.platform), units, run };
-  const { authorities, clients } = selectCertificates(
-    await collectPemFiles(machines, cluster.platform),
-    cluster.platform,
-  );
   const hasTls = cluster.platform.member.tls?.client !== false;
+  const pemFiles = await collectPemFiles(machines, cluster.platform);
+  if (hasTls) requireAddressesInCertificates(pemFiles, cluster.platform);
+
+  const { authorities, clients } = selectCertificates(pemFiles, cluster.platform);
   const client = hasTls ? await chooseClient(cluster, clients) : undefined;
   await awaitHealthyCluster(cluster, client);
 
@@ -66,8 +72,9 @@ async function captureHost({ name, node }: InstalledUnit): Promise<InstalledHost
   } catch (error) {
     if (!(error instanceof DrillError) || error.code === "interrupted") throw error;
 
-    const limit = "A drill needs a service that starts etcd itself, and does not support etcd in a container";
-    throw installationError([`the settings of ${name} on ${node.name} cannot be read. ${limit}.`, messageOf(error)]);
+    // The script prints the reason last, and before it the files that it has read, which may hold secrets.
+    const reason = error.message.split("\n").at(-1) ?? "";
+    throw installationError([`the settings of ${name} on ${node.name} cannot be read.`, reason]);
   }
 }
 

@@ -1,14 +1,15 @@
 import { expect, test } from "vitest";
 import { makeAuthority, type KeyPair } from "../../store/index.ts";
 import type { Platform } from "../platform.ts";
-import { selectCertificates, type PemFile } from "./installed-certificates.ts";
+import { requireAddressesInCertificates, selectCertificates, type PemFile } from "./installed-certificates.ts";
 
-const UNIT = "[Service]\nExecStart=/usr/bin/etcd --cert-file=/server.crt --peer-cert-file=/peer.crt --trusted-ca-file=/ca.crt\n";
+const UNIT =
+  "[Service]\nExecStart=/usr/bin/etcd --cert-file=/server.crt --peer-cert-file=/peer.crt --trusted-ca-file=/ca.crt\n";
 const HOST = { name: "kv-1", folder: "kv-1:", files: { "/etc/systemd/system/etcd.service": { content: UNIT } } };
 const PLATFORM = { store: "etcd", site: { hosts: [HOST] } } as unknown as Platform;
 
 const authority = await makeAuthority("installer");
-const server = await authority.issue({ name: "server", usages: ["server"] });
+const server = await authority.issue({ name: "server", addresses: ["192.0.2.21"], usages: ["server"] });
 const peer = await authority.issue({ name: "peer" });
 const client = await authority.issue({ name: "client", usages: ["client"] });
 
@@ -45,9 +46,20 @@ test("prefers a client's certificate, and finds the key of the CA on the worksta
 test("leaves out a certificate of another CA, and one without its key", async () => {
   const otherAuthority = await makeAuthority("installer");
   const stranger = await otherAuthority.issue({ name: "stranger" });
-  const others = [...filesOf("app", "stranger", stranger), { machine: "app", path: "/a.crt", text: client.certificate }];
+  const others = [
+    ...filesOf("app", "stranger", stranger),
+    { machine: "app", path: "/a.crt", text: client.certificate },
+  ];
 
   const { clients } = selectCertificates([...ON_MEMBER, ...others], PLATFORM);
 
   expect(clients.map(({ place }) => place)).toEqual(["kv-1:/peer.crt"]);
+});
+
+test("refuses a member's certificate that is not valid for its address", () => {
+  const requireAddress = (address: string) => () =>
+    requireAddressesInCertificates(ON_MEMBER, { ...PLATFORM, addresses: { "kv-1": address } });
+
+  expect(requireAddress("192.0.2.21")).not.toThrow();
+  expect(requireAddress("192.0.2.22")).toThrow("the certificate kv-1:/server.crt is not valid for 192.0.2.22");
 });

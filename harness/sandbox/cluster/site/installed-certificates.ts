@@ -6,6 +6,7 @@ import type { Disk, Machine } from "../../machine/index.ts";
 import { findService, type SiteInstallation } from "../../site/index.ts";
 import { storeOf, type Credentials, type KeyPair } from "../../store/index.ts";
 import type { Platform } from "../platform.ts";
+import { installationError } from "./installed-units.ts";
 
 const PEM_CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
@@ -81,6 +82,19 @@ export function selectCertificates(pemFiles: readonly PemFile[], platform: Platf
   const memberIssuers = issuersOf(leavesOf(memberFiles), everyCertificate);
   const authorities = memberIssuers.flatMap((issuer) => keyPairOf([issuer], files) ?? []);
   return { clients: withoutCopies(clients), authorities: withoutCopies(authorities) };
+}
+
+/** @throws DrillError `environment` if a member's certificate has only names. The drill's clients connect by address. */
+export function requireAddressesInCertificates(pemFiles: readonly PemFile[], platform: Platform): void {
+  for (const { certificates, machine, path } of filesOfSettings(pemFiles.map(parsePemFile), platform, ["cert-file"])) {
+    const address = platform.addresses?.[machine];
+    if (address === undefined || certificates[0]?.checkIP(address) !== undefined) continue;
+
+    throw installationError([
+      `the certificate ${machine}:${path} is not valid for ${address}, at which the drill's clients connect.`,
+      "Add each host's address to its certificate, for example through the installer's variables.",
+    ]);
+  }
 }
 
 function parsePemFile(file: PemFile): ParsedFile {

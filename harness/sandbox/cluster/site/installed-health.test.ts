@@ -9,7 +9,17 @@ function listed(memberId: string, isLearner = false): NonNullable<MemberStatus["
 
 function statusOf(node: string, fields: Partial<MemberStatus> = {}): MemberStatus {
   const members = [listed("a"), listed("b")];
-  return { ...EMPTY_STATUS, node, answered: true, memberId: node, clusterId: "1", leaderId: "a", members, ...fields };
+  return {
+    ...EMPTY_STATUS,
+    node,
+    answered: true,
+    reason: null,
+    memberId: node,
+    clusterId: "1",
+    leaderId: "a",
+    members,
+    ...fields,
+  };
 }
 
 test.for([

@@ -3,4 +3,5 @@
 learn_names() { :; }
 learn_settings() { :; }
 learn_variables() { cat >/dev/null; }
-withhold() { cat; }
+# Unlike cat, it ends the last line, so that the answer's next line stays apart.
+withhold() { sed -e "\$a\\"; }
