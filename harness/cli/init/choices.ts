@@ -139,9 +139,8 @@ async function chooseDisaster(
   context: Context,
 ): Promise<OfferedDisaster | undefined> {
   const cluster = platform.create(machines);
-  const canSetQuota = platform.smallQuota !== undefined && cluster.site?.install === undefined;
   const disasters = disastersOf(cluster)
-    .filter(({ needsSmallQuota = false }) => !needsSmallQuota || canSetQuota)
+    .filter(({ needsSmallQuota = false }) => !needsSmallQuota || platform.smallQuota !== undefined)
     .filter((disaster) => !needsPeers(disaster) || cluster.members.length > 1);
 
   // `--fault` still accepts a disaster that the menu leaves out.

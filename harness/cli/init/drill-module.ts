@@ -205,9 +205,6 @@ function clusterOptions(
   if (platform.value !== "etcd") return {};
   if (isInstalled(machines)) return layout;
 
-  // The installer decides the version, the quota and where the CA's key is.
-  if (machines.site?.install !== undefined) return layout;
-
   return {
     ...layout,
     version,
