@@ -10,8 +10,11 @@ const WITHOUT_FLAGS = "/usr/local/lib/drillbook-without-flags";
 /** Matches settings that etcd 3.6 or 3.7 removed (https://etcd.io/docs/v3.7/upgrades/upgrade_3_7/). */
 const REMOVED_SETTING_LINES = /^(?:experimental-|enable-v2|proxy).*\n/gm;
 
-/** @returns false if no `ExecStart=` line names the site's etcd. */
+/** @returns false if no `ExecStart=` line names the site's etcd, or the machine is a replacement from a base image. */
 export async function switchToNextVersion(node: Machine, { configFile, service }: EtcdMember): Promise<boolean> {
+  const hasNextVersion = (await node.run(`ls ${NEXT_VERSION} 2>/dev/null || true`)).trim() !== "";
+  if (!hasNextVersion) return false;
+
   const nextCommand = await prepareNextCommand(node, service);
   let isSwitched = false;
 

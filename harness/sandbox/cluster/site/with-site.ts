@@ -2,7 +2,7 @@
 import { commandFromFile } from "../../../core/index.ts";
 import { VARIABLES_FILE, type Machine } from "../../machine/index.ts";
 import type { Site, SiteUser } from "../../site/index.ts";
-import { currentHost, storeOf } from "../../store/index.ts";
+import { currentHost } from "../../store/index.ts";
 import type { Platform } from "../platform.ts";
 import { appendTo } from "./append-to.ts";
 import { installStubs } from "./stubs.ts";
@@ -29,9 +29,6 @@ export function withSite(platform: Platform): Platform {
     ...platform,
     install: async (node) => {
       await platform.install?.(node);
-
-      const isReplacement = nodes !== undefined;
-      if (isReplacement && site.baseImage !== undefined) await removeStorePrograms(node, platform);
       await prepare(node);
     },
     setup: async (context) => {
@@ -49,14 +46,6 @@ export function withSite(platform: Platform): Platform {
 export function replacedAddressesOf({ addresses = {}, site }: Platform): Readonly<Record<string, string>> {
   const hosts = site?.hosts.filter(({ name }) => !(name in addresses)) ?? [];
   return Object.fromEntries(hosts.flatMap(({ address, name }) => (address === undefined ? [] : [[address, name]])));
-}
-
-/** A replacement is the blank image, so that a runbook must install etcd there as it would on a new server. */
-async function removeStorePrograms(machine: Machine, platform: Platform): Promise<void> {
-  if (platform.site?.install !== undefined) return;
-
-  const names = Object.keys(storeOf(platform).cliSyntax.programs).filter((name) => name in platform.programs);
-  for (const name of names) await machine.run(`rm -f /usr/local/bin/${name}`);
 }
 
 async function addAliases(machine: Machine, { hosts }: Site, nodes: readonly Machine[]): Promise<void> {
