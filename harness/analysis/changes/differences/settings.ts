@@ -122,7 +122,9 @@ function whyIncomparable(
   // If a wrapper script starts the member, its settings are unknown, because the script can add flags.
   // A snap's service `snap.NAME.daemon-PROGRAM` is named after its program, too.
   const ownName = process.replace(/^snap\.[^.]+\.daemon-/, "");
-  const programs = new Set([ownName, ...ledger.header.environment.programs.map(({ name }) => name)]);
+  // The environment lacks the store's program if the site's installer has brought it.
+  const { environment, storeProgram } = ledger.header;
+  const programs = new Set([ownName, storeProgram, ...environment.programs.map(({ name }) => name)]);
   const wrapper = starts.map(({ config }) => config.get("program") ?? "").find((program) => !programs.has(program));
   if (wrapper !== undefined) return `is started through ${wrapper || "an unknown program"}, which may add settings`;
 
