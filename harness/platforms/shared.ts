@@ -5,6 +5,7 @@ import { dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { getCallSites } from "node:util";
 import { z } from "zod";
+import type { Machine, SiteHost } from "../platform-api.ts";
 
 export const MEMBER_COUNT_SCHEMA = z.int().min(1).max(9);
 export const SPARE_COUNT_SCHEMA = z.int().min(0).max(9).optional();
@@ -57,4 +58,13 @@ export function commandLineOf(words: readonly string[]): string {
 /** A command that waits until a TCP port accepts connections. */
 export function awaitPortCommand(host: string, port: number): string {
   return `until (: </dev/tcp/${host}/${port}) 2>/dev/null; do sleep 0.02; done`;
+}
+
+/** Gives a machine the files of its host. Each replaces a symlink at its path, as /etc/os-release is one into /usr. */
+export async function writeSiteFiles(machine: Machine, files: SiteHost["files"]): Promise<void> {
+  const paths = Object.keys(files);
+  if (paths.length === 0) return;
+
+  await machine.run(`for path in ${commandLineOf(paths)}; do [ ! -L "$path" ] || rm -- "$path"; done`);
+  for (const [path, { content, mode }] of Object.entries(files)) await machine.write(path, content, mode);
 }

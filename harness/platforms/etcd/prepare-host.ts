@@ -1,7 +1,7 @@
 /** Makes a machine look like a host of the site: its files, certificates, folders and enabled unit. */
 import { posix } from "node:path";
 import { commandFromFile, type Authority, type Machine, type Site, type SiteHost } from "../../platform-api.ts";
-import { commandLineOf } from "../shared.ts";
+import { commandLineOf, writeSiteFiles } from "../shared.ts";
 import { certificatesOfSettings, certificatesOfSite, pathsOf, writeCertificates } from "./certificates.ts";
 import type { EtcdSite } from "./etcd-site.ts";
 import { listIn, type EtcdMember } from "./member.ts";
@@ -59,9 +59,8 @@ export async function prepareHost(node: Machine, host: SiteHost, setup: EtcdHost
   const { authority, first, isBare, memberByHost, site } = setup;
   const member = memberByHost.get(host.name);
 
-  for (const [path, { content, mode }] of Object.entries(host.files)) {
-    if (!isBare || member?.service.unitFiles.includes(path)) await node.write(path, content, mode);
-  }
+  const files = Object.entries(host.files).filter(([path]) => !isBare || member?.service.unitFiles.includes(path));
+  await writeSiteFiles(node, Object.fromEntries(files));
 
   const ofSettings = member === undefined || isBare ? [] : certificatesOfSettings(member);
   const ofSite = isBare ? [] : certificatesOfSite(site, host, first);

@@ -15,7 +15,7 @@ import {
   type Site,
 } from "../../platform-api.ts";
 import { etcdctlResetVariable } from "../own-etcdctl.ts";
-import { fileIn, folderOfCaller } from "../shared.ts";
+import { fileIn, folderOfCaller, writeSiteFiles } from "../shared.ts";
 import { controlPlaneOf } from "./control-plane.ts";
 import { chartsSchema, MANIFEST_SCHEMA } from "./deployment-schemas.ts";
 import { itemsOf, LASTING_KINDS, LISTING_FORMAT } from "./inventory.ts";
@@ -168,7 +168,7 @@ const KUBEADM_ETCDCTL_VARIABLES = {
 async function installHost(node: Machine, { hosts, variables }: Site): Promise<void> {
   const files = hosts.find(({ name }) => name === node.name)?.files ?? {};
 
-  for (const [path, { content, mode }] of Object.entries(files)) await node.write(path, content, mode);
+  await writeSiteFiles(node, files);
   await node.export({ ...etcdctlResetVariable(KUBEADM_ETCDCTL_VARIABLES), ...variables });
 }
 

@@ -19,6 +19,12 @@ const test = baseTest.extend<{ root: string; disk: Disk; canary: Canary }>({
   },
 });
 
+test("names the machine's path when a file cannot be written", async ({ disk }) => {
+  const path = `/etc/${"x".repeat(300)}`;
+
+  await expect(disk.write(path, "")).rejects.toThrow(`'${path}'`);
+});
+
 /** The type makes a new method of `Disk` join this table. Each entry works on the file `keep`, or next to it. */
 const OPERATIONS: Record<keyof Disk, (disk: Disk, folder: string) => unknown> = {
   exists: (disk, folder) => expect(disk.exists(`${folder}/own`)).toBe(true),

@@ -68,11 +68,11 @@ export function openDisk(root: Root): Disk {
 
     write: async (path, content, mode = DEFAULT_MODE) => {
       using file = regularFile(root, path, emptyFile(mode));
-      await fs.writeFile(file.handle, content);
+      await fs.writeFile(file.handle, content).catch((error: unknown) => rethrowFor(path, error));
     },
     append: async (path, content) => {
       using file = regularFile(root, path, emptyFile(DEFAULT_MODE));
-      await fs.appendFile(file.handle, content);
+      await fs.appendFile(file.handle, content).catch((error: unknown) => rethrowFor(path, error));
     },
     overwrite: async (path, offset, bytes) => {
       using file = regularFile(root, path);
@@ -178,12 +178,26 @@ function emptyFile(mode: number): (entry: string) => void {
   return (entry) => closeSync(openSync(entry, "wx", mode));
 }
 
+/** The errors of `node:fs` name a descriptor of this process, which tells the user nothing. */
+function rethrowFor(path: string, error: unknown): never {
+  if (error instanceof Error) error.message = error.message.replace(/\/proc\/self\/fd\/[^']+/, () => path);
+  throw error;
+}
+
 function regularFile(root: Root, path: string, create?: (entry: string) => void): Pinned {
-  const file = resolve(root, path, create);
+  const file = resolveNamingPath(root, path, create);
   if (file.stats.isFile() && !Object.values(KERNEL_FILE_SYSTEMS).includes(statfsSync(file.handle).type)) return file;
 
   file[Symbol.dispose]();
   throw pathError("EINVAL", "not a regular file", path);
+}
+
+function resolveNamingPath(root: Root, path: string, create?: (entry: string) => void): Pinned {
+  try {
+    return resolve(root, path, create);
+  } catch (error) {
+    return rethrowFor(path, error);
+  }
 }
 
 async function remove(root: Root, path: string): Promise<void> {
