@@ -35,6 +35,18 @@ test("builds only the images that the engine lacks, and never under the official
   expect(fake.changes()).toEqual([expect.stringContaining("build --tag drillbook/imitation/postgres:17 ")]);
 });
 
+test.for(["debian:13", "debian:trixie", "docker.io/library/debian:13.1-slim"])(
+  "takes Debian's imitation for %s",
+  async (image) => {
+    using fake = fakeEngine();
+    fake.addImage(`drillbook/imitation/${BASE_IMAGE}`, {});
+
+    await build(fake, [image]);
+
+    expect(fake.changes()).toEqual([]);
+  },
+);
+
 test("refuses an image without a recipe before it builds any", async () => {
   using fake = fakeEngine();
 

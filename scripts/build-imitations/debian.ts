@@ -20,7 +20,7 @@ const APT_SETTINGS = 'Acquire::Check-Valid-Until "false";\nAcquire::Languages "n
 /** As in the official image, installing a package does not start its service (invoke-rc.d(8)). */
 const SERVICE_POLICY = "#!/bin/sh\nexit 101\n";
 
-export async function buildDebian(build: BuildContext, tag: string): Promise<void> {
+export async function buildDebian(build: BuildContext, tag: string, release: string = BASE_RELEASE): Promise<void> {
   const { engine, signal, tmpDir: workDir } = build;
   const { machine } = engine;
 
@@ -45,7 +45,7 @@ export async function buildDebian(build: BuildContext, tag: string): Promise<voi
 
   const rootfsDir = join(workDir, "root");
   const debootstrapPath = join(debootstrapDir, "usr/sbin/debootstrap");
-  const debootstrapArgs = ["--variant=minbase", "--force-check-gpg", BASE_RELEASE, rootfsDir, debianMirrorOf(machine)];
+  const debootstrapArgs = ["--variant=minbase", "--force-check-gpg", release, rootfsDir, debianMirrorOf(machine)];
   // Run debootstrap in its own namespaces, so that its mounts and processes go away even after a crash.
   await runOrThrow("unshare", "--mount", "--pid", "--fork", "--kill-child", debootstrapPath, ...debootstrapArgs);
   writeFileSync(join(rootfsDir, "etc/apt/apt.conf.d/50drillbook"), APT_SETTINGS);

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, mkdtempDisposableSync } from "node:fs";
 import { join } from "node:path";
 import { badInput } from "../../harness/core/index.ts";
-import { BASE_IMAGE, findImage, imitationOf } from "../../harness/sandbox/programs/docker.ts";
+import { BASE_IMAGE, findImage, imitationOf, slimDebianOf } from "../../harness/sandbox/programs/docker.ts";
 import { VELERO } from "../../harness/sandbox/programs/families.ts";
 import { LOAD_BALANCER_IMAGE } from "../../harness/sandbox/programs/kind-versions.ts";
 import type { ProgramGroup } from "../../harness/sandbox/programs/program.ts";
@@ -24,6 +24,7 @@ type Recipe = (build: BuildContext, tag: string) => Promise<void>;
 /** By the official image. Velero's tags are the versions in harness/sandbox/programs/pins/velero/go.mod. */
 const RECIPES: ReadonlyMap<string, Recipe> = new Map([
   [BASE_IMAGE, buildDebian],
+  ["debian:bookworm-slim", async (build, tag) => buildDebian(build, tag, "bookworm")],
   [LOAD_BALANCER_IMAGE, fromDockerfile("load-balancer")],
   ["registry:2", fromDockerfile("registry")],
   ["postgres:17", fromDockerfile("postgres")],
@@ -57,7 +58,7 @@ export function recipeOf(image: string): Recipe {
   const [, kubernetes] = /^kindest\/node:v([^@]+)/.exec(image) ?? [];
   if (kubernetes !== undefined) return async (build, tag) => buildKindNode(build, tag, kubernetes);
 
-  const recipe = RECIPES.get(image);
+  const recipe = RECIPES.get(slimDebianOf(image) ?? image);
   if (recipe === undefined) {
     throw badInput(`${image} has no imitation. Add a recipe to scripts/build-imitations/recipes.ts.`);
   }
