@@ -139,7 +139,7 @@ async function main(): Promise<number> {
   const cases = JSON.parse(listing.stdout) as ListedCase[];
   const testFiles = (name: string): string[] =>
     globSync(`{harness,scenarios,fixtures,scripts}/**/*.${name}.test.ts`, { cwd: checkout });
-  const allSlices = slicesOf(cases, testFiles);
+  const allSlices = slicesOf(cases, testFiles, (file) => readFileSync(join(checkout, file), "utf8"));
 
   const slices = options.ci ? await slicesForCi(allSlices, cases) : selectedSlices(allSlices, cases);
   if (slices.length === 0) return 2;

@@ -354,6 +354,8 @@ export const environment = z.strictObject({
   absentCapabilities: z.array(z.strictObject({ capability: text, reason: text })),
   /** External programs, with their reported version and source: `release`, `path`, `file`.... */
   programs: z.array(z.strictObject({ name: safe, version: safe, source: text, sha256: safe })),
+  /** The site's `baseImage`: its name there, its distribution, and the SHA-256 of what the machines booted from. */
+  baseImage: z.strictObject({ name: authored, os: text, id: safe }).exactOptional(),
   /** The Debian packages that the site lists, if any. */
   packages: z.array(z.strictObject({ name: safe, version: safe })).exactOptional(),
 });

@@ -48,7 +48,7 @@ export async function cleanLeftovers(runIds: readonly string[]): Promise<Cleanup
   try {
     cleanup.removedCopies.push(...(await removeAbandonedCopies()));
   } catch (error) {
-    cleanup.failures.push(`a copy of a backup: ${messageOf(error)}`);
+    cleanup.failures.push(`a copy of a backup or of test machines: ${messageOf(error)}`);
   }
 
   try {

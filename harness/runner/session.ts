@@ -28,7 +28,7 @@ export interface Caller {
   readonly waitForReporters?: () => Promise<void>;
 }
 
-/** Disposing a session removes its installations, and waits for its reporters. */
+/** Disposing a session removes its unpacked images and installations, and waits for its reporters. */
 export class Session implements AsyncDisposable {
   /** With absolute paths. */
   readonly options: RunOptions;
@@ -139,6 +139,7 @@ export class Session implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    using _preparedFiles = (await this.#hostSupport.process?.catch(() => undefined))?.preparedFiles;
     await using _installations = this.installations;
     using _downloadProxy = await this.#downloadProxy?.catch(() => undefined);
     await this.waitForReporters();

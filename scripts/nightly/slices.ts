@@ -48,8 +48,19 @@ const ALSO_ON_OLDEST_ETCD = Object.values(STARTER_DRILLS).filter((id) => id.star
 
 const TEST_PROJECTS = { slow: "nothing", package: "nothing", docker: "docker", kubernetes: "kind" } as const;
 
-/** Lists all slices, the cheapest first. `testFiles` finds the files of a Vitest project. */
-export function slicesOf(cases: readonly ListedCase[], testFiles: (project: string) => readonly string[]): Slice[] {
+/** The line with which a test file names the images that it needs. */
+const IMAGES_LINE = /^\/\/ @images (.+)$/m;
+
+/**
+ * Lists all slices, the cheapest first.
+ * @param testFiles finds the files of a Vitest project.
+ * @param readSource reads one. A slow test that names images, such as a `baseImage`, needs Docker too.
+ */
+export function slicesOf(
+  cases: readonly ListedCase[],
+  testFiles: (project: string) => readonly string[],
+  readSource: (file: string) => string = () => "",
+): Slice[] {
   const needsDocker = ({ needs }: ListedCase): boolean => needs.some((need) => need in DOCKER_ONLY);
   const needsImage = ({ packages = [] }: ListedCase): boolean => packages.length > 0;
   const plainCases = cases.filter((drill) => !needsDocker(drill) && !needsImage(drill));
@@ -63,7 +74,10 @@ export function slicesOf(cases: readonly ListedCase[], testFiles: (project: stri
     .map(({ drillId, needs }) => caseSlice(drillId, needs.includes("containers") ? "kind" : "docker"));
   const inImage = cases.filter(needsImage).map(({ drillId }) => imageSlice(drillId));
   const tests = Object.entries(TEST_PROJECTS).flatMap(([project, needs]) =>
-    testFiles(project).map((file) => testSlice(file, needs)),
+    testFiles(project).map((file) => {
+      const namesImages = needs === "nothing" && IMAGES_LINE.test(readSource(file));
+      return testSlice(file, namesImages ? "docker" : needs);
+    }),
   );
 
   return [
@@ -120,7 +134,7 @@ export function imageNamesOf({ jobs, needs }: Slice, readSource: (file: string) 
   return jobs.flatMap((job) => {
     if (job.kind === "drills") return job.args.slice(0, 1);
 
-    const [, declared] = /^\/\/ @images (.+)$/m.exec(readSource(job.file)) ?? [];
+    const [, declared] = IMAGES_LINE.exec(readSource(job.file)) ?? [];
     return declared?.split(" ") ?? [needs === "kind" ? "kind-images" : "images"];
   });
 }

@@ -62,6 +62,7 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
     ...always("tolerated", toleratedFailures),
     ...inPass("allowed", allowances),
     ...always("install", describeInstall(ledger)),
+    ...always("machines", describeBaseImage(ledger)),
     ...always("downloads", describeRecoveryDownloads(ledger, result.timeline)),
     ...inPass("environment", [describeEnvironment(ledger, result)]),
     ...always("simulated", standIns.length === 0 ? [] : [standIns.join("; ")]),
@@ -88,6 +89,14 @@ export function caveatsOf(ledger: Ledger, result: DrillResult, notes: readonly s
 
 function rowsShownIf(isInVerdict: boolean): (label: string, values: readonly string[]) => readonly Fact[] {
   return (label, values) => values.map((value) => ({ label, value, isInVerdict }));
+}
+
+/** After an install, its own row names the image. */
+function describeBaseImage(ledger: Ledger): readonly string[] {
+  const { baseImage } = ledger.header.environment;
+  if (baseImage === undefined || describeInstall(ledger).length > 0) return [];
+
+  return [`The machines booted from ${baseImage.name}, which is ${baseImage.os}.`];
 }
 
 function describeNewCluster(result: DrillResult): readonly string[] {

@@ -55,7 +55,7 @@ function describeCleanup({
     `${runId}:`,
     ...removed.map((description) => `  removed ${truncate(description, MAX_DESCRIPTION_CHARS)}`),
   ]);
-  lines.push(...removedCopies.map((path) => `removed a copy of a backup: ${path}`));
+  lines.push(...removedCopies.map((path) => `removed a copy of a backup or of test machines: ${path}`));
 
   if (lines.length === 0 && failures.length === 0) lines.push("No crashed run left anything behind.");
   return [...lines, ...removedData.map((path) => `removed generated data: ${path}`), ...sparedRuns];

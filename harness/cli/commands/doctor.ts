@@ -37,7 +37,9 @@ async function formatReport(report: HostReport): Promise<string> {
   const { describeLeftover } = await import("../../runner/clean.ts");
   const leftovers = [
     ...report.leftovers.map(describeLeftover),
-    ...report.backupCopies.map((path) => `${path}: a copy of a backup. To remove it: ${PROGRAM} clean`),
+    ...report.backupCopies.map(
+      (path) => `${path}: a copy of a backup or of test machines. To remove it: ${PROGRAM} clean`,
+    ),
   ];
   const leftoverRows = leftovers.map((text): Row => ({ sign: "!", name: "leftover", text }));
   // The image has programs of its own.
@@ -47,6 +49,7 @@ async function formatReport(report: HostReport): Promise<string> {
   const paragraphs = [
     [heading, ...describeRemedy(report)],
     describeOwnership(report),
+    describeBaseImageNeeds(report),
     formatRows("Platforms", mergeEqualRows(report.platforms.map(platformRow))),
     formatRows("Programs", usesHostPrograms ? report.tools.map(toolRow) : []),
     formatRows("Crashed runs", leftoverRows),
@@ -99,6 +102,15 @@ function describeOwnership({ machines: { oneUserReason } }: HostReport): readonl
   return [
     `Without subordinate IDs, drills that run directly don't check file ownership, so a restore is inconclusive: ${oneUserReason}.`,
   ];
+}
+
+function describeBaseImageNeeds({ docker, machines: { oneUserReason } }: HostReport): readonly string[] {
+  const steps: string[] = [];
+  if (docker.error !== null) steps.push(docker.error.remedy);
+  if (oneUserReason !== undefined) steps.push("enable subordinate IDs as above, or use --image");
+  if (steps.length === 0) return [];
+
+  return [`A site with baseImage needs Docker, and root or subordinate IDs. To drill one, ${steps.join("; then ")}.`];
 }
 
 function platformRow({ name, unmetPrerequisites, runs }: PlatformReport): Row {

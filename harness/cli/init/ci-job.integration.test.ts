@@ -2,6 +2,7 @@ import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync }
 import { join } from "node:path";
 import { execa } from "execa";
 import { expect, test } from "vitest";
+import { writeFilesIn } from "../../../fixtures/sites/write-files.ts";
 import { readRecording, recordingFile } from "../../../fixtures/verdicts/recordings.ts";
 import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
 
@@ -48,6 +49,20 @@ test("names the drills that the Kubernetes Job skips because they need Docker", 
 
   expect(await drillbook("init", "--ci=kubernetes")).toBe(0);
   expect(terminal().out()).toContain("it will skip control-plane.");
+});
+
+test("says what a site with baseImage needs, and that the Kubernetes Job skips its drills", async () => {
+  writeFilesIn(join(terminal().cwd, "drills/on-image"), {
+    "drill.ts": `import { defineDrill, etcd, pause } from "drillbook";
+      const fault = pause({ targets: "one", temporary: { forMs: 5000 } });
+      export default defineDrill({ title: "A member hangs", cluster: etcd({ site: "site" }), fault, runbook: null });`,
+    "site/site.yaml": "baseImage: debian:13\nhosts: { n1: { address: 192.0.2.1 } }\ninstall: { script: install.sh }",
+    "site/install.sh": "#!/bin/bash\n",
+  });
+
+  expect(await drillbook("init", "--ci=kubernetes")).toBe(0);
+  expect(terminal().out()).toContain("needs Docker on the runner, to pull debian:13, and root or subordinate IDs");
+  expect(terminal().out()).toContain("it will skip on-image.");
 });
 
 test("reports a recorded failure and adds it to the history, although no shard has finished", async () => {

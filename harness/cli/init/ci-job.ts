@@ -1,7 +1,7 @@
 /** `init --ci`: the files of the nightly job. */
 import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { badInput, listOf, plural, printable } from "../../core/index.ts";
+import { badInput, listOf, plural, printable, unique } from "../../core/index.ts";
 import { listScenariosIn } from "../../runner/load/catalogue.ts";
 import { needsDocker } from "../../runner/load/needs.ts";
 import { readScenarios, type DrillSummary } from "../../runner/load/read-scenarios.ts";
@@ -75,6 +75,7 @@ export async function renderCiJob(system: CiSystem, { cwd, drillsDir, shards }: 
   return {
     files,
     advice: [
+      ...noteBaseImages(drills),
       ...(system === "kubernetes" ? warnAboutDocker(drills) : []),
       ...(system === "kubernetes" ? warnAboutPackages(drills) : []),
       "Commit these with package.json, package-lock.json and drillbook-*.tgz, but not reports/ or drill-history/.",
@@ -83,8 +84,16 @@ export async function renderCiJob(system: CiSystem, { cwd, drillsDir, shards }: 
   };
 }
 
+function noteBaseImages(drills: readonly DrillSummary[]): readonly string[] {
+  const images = unique(drills.flatMap(({ baseImage }) => baseImage ?? []));
+  if (images.length === 0) return [];
+
+  return [`Your site's baseImage needs Docker on the runner, to pull ${listOf(images)}, and root or subordinate IDs.`];
+}
+
 function warnAboutDocker(drills: readonly DrillSummary[]): readonly string[] {
-  const skippedIds = drills.filter(({ needs = [] }) => needsDocker(needs)).map(({ id }) => id);
+  const skippedDrills = drills.filter(({ baseImage, needs = [] }) => baseImage !== undefined || needsDocker(needs));
+  const skippedIds = skippedDrills.map(({ id }) => id);
   if (skippedIds.length === 0) return [];
 
   return [

@@ -122,7 +122,8 @@ async function runShell({ messages, request, socket }: Connection, options: Shel
   const machine = requireMachine(request.machine, target);
   onOpen?.();
 
-  await using session = await machine.openSession({ ...environmentOf(machine, options), TERM: request.term });
+  const environment = { ...environmentOf(machine, options), TERM: request.term };
+  await using session = await machine.openSession(environment, { isLogin: true });
 
   const folder = newTempFolder();
   await using cleanup = new AsyncDisposableStack();

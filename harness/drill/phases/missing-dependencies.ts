@@ -93,7 +93,8 @@ export class DependencyWatch {
   async checkMachines(ask: typeof surveyMachines = surveyMachines): Promise<void> {
     const { dependencies = [], snippets = [] } = this.#runbook;
     const { drill, run, substrate } = this.#ctx;
-    const platform = { ...drill.platform, sharesHostPrograms: substrate.engine === null };
+    const sharesHostPrograms = substrate.engine === null && drill.platform.site?.baseImage === undefined;
+    const platform = { ...drill.platform, sharesHostPrograms };
     const limits = { signal: run.signal, timeoutMs: SURVEY_TIMEOUT_MS };
 
     const files = listLiteralPaths(snippets).map((name): Dependency => ({ kind: "file", name }));

@@ -90,7 +90,7 @@ export async function surveyMachines(
 
   const results = await Promise.allSettled(
     [...machines].map(async ([name, machine]) => {
-      const output = await runOn(machine, command, limits);
+      const output = await runOn(machine, command, { ...limits, isLogin: true });
       return [name, new Survey([...ownHosts, ...output.split("\n")])] as const;
     }),
   );

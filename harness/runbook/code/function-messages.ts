@@ -16,6 +16,8 @@ export interface MachineFacts extends Pick<Machine, "address" | "name" | "peerUr
   readonly status: MemberStatus | undefined;
   /** What runs a program there. Empty if the machine is off or has no shell. */
   readonly prefix: readonly string[];
+  /** See `MachineDriver.loginPrefix`. */
+  readonly loginPrefix?: readonly string[] | undefined;
   readonly kubeconfig: string | undefined;
   /** The names of the variables that the site gives to all shells. */
   readonly siteVariables?: readonly string[] | undefined;

@@ -159,6 +159,7 @@ function describeMachines(
     status: statuses.find(({ node }) => node === name),
     roles: bindings.filter(({ node }) => node === name).map(({ role }) => role),
     prefix: tryOr(() => machine.commandPrefix?.(variablesOn(machine)) ?? [], []),
+    loginPrefix: machine.loginPrefix,
     kubeconfig: kubeconfigOf(name, cluster),
     siteVariables: runbook.siteVariables,
   }));

@@ -183,7 +183,7 @@ export async function runInTerminal(
 
   const output = traceSplitter(onOutput, onTrace);
   const unset = ETCDCTL_VARIABLES.filter((name) => !options.runbook.siteVariables?.includes(name));
-  await using session = await machine.openSession({ [UNSET_LIST_VARIABLE]: unset.join(" ") });
+  await using session = await machine.openSession({ [UNSET_LIST_VARIABLE]: unset.join(" ") }, { isLogin: true });
   const limits = { timeoutMs: code.timeoutMs, signal: AbortSignal.any([run.signal, prompts.signal]), output };
 
   try {
@@ -215,7 +215,7 @@ async function evaluate(
   machine: MachineDriver,
   options: CodeRunOptions,
 ): Promise<string> {
-  const limits = { ...options.run, timeoutMs: code.timeoutMs };
+  const limits = { ...options.run, timeoutMs: code.timeoutMs, isLogin: true };
   // What a repetition misses, the first run may have moved.
   const mayBeEmpty = options.isRepetition === true;
 

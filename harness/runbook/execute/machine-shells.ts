@@ -119,7 +119,7 @@ export class MachineShells implements AsyncDisposable {
     if (!isSnapshot && unset.length > 0) environment[UNSET_LIST_VARIABLE] = unset.join(" ");
 
     const folder = name === WORKSTATION_ROLE ? workstationFolder : undefined;
-    const session = this.#stack.use(await machine.openSession(environment, { folder }));
+    const session = this.#stack.use(await machine.openSession(environment, { folder, isLogin: !isSnapshot }));
     runSecrets.addVariables({ ...machine.environment, ...environment });
     if (this.#endedShells.delete(key)) await restoreShellState(session, this.#options.run);
 

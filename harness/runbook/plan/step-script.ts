@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { shellQuote } from "../../core/index.ts";
-import { RESET_ETCDCTL, UNSET_LIST_VARIABLE } from "../../sandbox/machine/index.ts";
+import { HAS_VARIABLES_MARK, RESET_ETCDCTL, UNSET_LIST_VARIABLE } from "../../sandbox/machine/index.ts";
 import { isLogout, shellsAfter } from "../commands/shells.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
@@ -86,7 +86,8 @@ function typeInNestedShell(text: string): string {
 
 function openNestedShell(command: string, depth: number): string {
   const login = `{ ${command}\n} && ${PRINT_EXIT_CODE} || ${PRINT_EXIT_CODE}`;
-  const firstInput = `"unset _ \${${UNSET_LIST_VARIABLE}-}; echo ${EXIT_MARKER} 0"`;
+  const unsetPresets = `[ -n \\"\\\${${HAS_VARIABLES_MARK}-}\\" ] || unset _ \${${UNSET_LIST_VARIABLE}-}`;
+  const firstInput = `"${unsetPresets}; echo ${EXIT_MARKER} 0"`;
   if (depth > 0) return typeInNestedShell(`${login}\n`) + firstInput;
 
   return [

@@ -14,14 +14,14 @@ const SCRIPT_PREFIX = "umask 022; set -e; shopt -s inherit_errexit; ";
 
 /** @param currentFacts is asked for each command, since the way into a machine changes when it reboots. */
 export function createFunctionMachine(currentFacts: () => MachineFacts, steps: StepReporter): Machine {
-  const { address, name, peerUrl, siteVariables = [] } = currentFacts();
+  const { address, loginPrefix, name, peerUrl, siteVariables = [] } = currentFacts();
   const exported: Record<string, string> = {};
 
   const runCommand = (start: StepStart, call: ShellCall): ProcessPromise =>
     steps.runCommand(start, call, (text) => {
       const unset = presetsToUnset(text).filter((variable) => !siteVariables.includes(variable));
       const env = { [UNSET_LIST_VARIABLE]: unset.join(" "), ...exported, ...call.options.env };
-      const target = { name, prefix: currentFacts().prefix, cwd: call.options.cwd, env, unset };
+      const target = { name, prefix: currentFacts().prefix, loginPrefix, cwd: call.options.cwd, env, unset };
       return commandLineOn(target, refusedDuringShutdown(name, text));
     });
 

@@ -44,7 +44,8 @@ export function filesOfRunbook(path: string): readonly string[] {
 /** Without those that the platform brings itself. */
 export function programsOfDrill({ platform, runbook }: Drill): readonly string[] {
   const ownPrograms = ownProgramsOf(platform);
-  const names = [...SYSTEM_PROGRAMS, ...requiredPrograms(platform).filter((name) => !(name in ownPrograms))];
+  const systemPrograms = platform.site?.baseImage === undefined ? SYSTEM_PROGRAMS : [];
+  const names = [...systemPrograms, ...requiredPrograms(platform).filter((name) => !(name in ownPrograms))];
 
   const forms = [runbook && formOf(runbook), ...(platform.site?.install ?? []).map(({ form }) => form)];
   return forms.includes("playbook") ? [...names, "ansible-playbook"] : names;

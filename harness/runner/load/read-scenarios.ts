@@ -17,6 +17,8 @@ export interface DrillSummary extends CatalogueEntry {
   readonly programs?: readonly string[];
   /** The Debian packages that it needs in Drillbook's image. */
   readonly packages?: readonly string[];
+  /** Its site's `baseImage`. Docker builds that, but the drill runs in namespaces, and as quickly as on other sites. */
+  readonly baseImage?: string | undefined;
   /** The absolute paths of the files that it names. */
   readonly files?: readonly string[];
   /** The members among which `--member` can choose. */

@@ -19,6 +19,7 @@ export async function summarizeScenario(scenario: CatalogueEntry): Promise<reado
     needs: needsOf(drill),
     programs: programsOfDrill(drill),
     packages: runnerPackagesOf(drill),
+    baseImage: drill.platform.site?.baseImage,
     files: filesOfDrill(scenario, drill),
     selectableMembers: selectableMembersOf(drill),
     expected: drill.expected.kind,

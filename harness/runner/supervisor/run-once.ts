@@ -133,7 +133,7 @@ async function removeCopiesOfKilledRuns(events: Events): Promise<void> {
 
   try {
     for (const path of await removeAbandonedCopies()) {
-      events.info(`Removed a copy of a backup that a killed run left: ${path}`);
+      events.info(`Removed a copy of a backup or of test machines that a killed run left: ${path}`);
     }
   } catch (error) {
     events.info(`Could not clean up copies of backups after killed runs: ${messageOf(error)}`);

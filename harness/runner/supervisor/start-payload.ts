@@ -39,7 +39,8 @@ export async function prepareStartPayload(
   const repositories = hostSetup.baseImage?.repositories ?? [];
   const downloads = ready.downloadRules && (await session.openDownloads({ ...ready.downloadRules, repositories }));
 
-  const options = { ...fetchOptions, versions, own: ready.ownPrograms };
+  const pythonVersion = hostSetup.baseImage?.pythonVersion;
+  const options = { ...fetchOptions, versions, own: ready.ownPrograms, pythonVersion };
   const { ansiblePackages, programs } = await resolveProgramsWithPackages(ready.programs, options, ready.ansible);
   const etcd = programs.find(({ name }) => name === "etcd");
   const data = await prepareData(ready, { ...fetchOptions, etcd, cleanup: copies });

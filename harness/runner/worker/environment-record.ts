@@ -8,7 +8,13 @@ import type { StartPayload } from "./messages.ts";
 
 /** Describes the host, the programs and the node image for the ledger header. */
 export function environmentRecord(
-  { image, packages = [], programs, snaps = [] }: Pick<StartPayload, "image" | "packages" | "programs" | "snaps">,
+  {
+    baseImage,
+    image,
+    packages = [],
+    programs,
+    snaps = [],
+  }: Pick<StartPayload, "baseImage" | "image" | "packages" | "programs" | "snaps">,
   isolationInfo: Pick<EnvironmentRecord, "isolation" | "absentCapabilities">,
 ): EnvironmentRecord {
   const snapRecords = snaps.map(({ name, sha256, version }) => ({ name, version, source: "file", sha256 }));
@@ -25,6 +31,7 @@ export function environmentRecord(
     ...isolationInfo,
     // The records have no paths, so that the host's paths stay out of the ledger.
     programs: [...programRecords(programs), ...snapRecords, ...(image === null ? [] : [image])],
+    ...(baseImage && { baseImage: { name: baseImage.name, os: baseImage.os, id: baseImage.id } }),
     ...(packages.length > 0 && { packages }),
   };
 }

@@ -175,7 +175,10 @@ export function requiredCapabilities(platform: Platform): readonly Capability[] 
   if (hasFeature(platform, "containers")) capabilities.push("own-engines");
   if (platform.member.disk?.bytes !== undefined) capabilities.push("own-disks");
   if (platform.addresses !== undefined) capabilities.push("own-addresses");
-  if (Object.keys(platform.site?.users ?? {}).some((name) => name !== "root")) capabilities.push("several-users");
+
+  // An image's files and services belong to several users.
+  const hasUsers = Object.keys(platform.site?.users ?? {}).some((name) => name !== "root");
+  if (hasUsers || platform.site?.baseImage !== undefined) capabilities.push("several-users");
   return capabilities;
 }
 

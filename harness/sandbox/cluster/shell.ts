@@ -16,6 +16,8 @@ interface CommandTarget {
   readonly name: string;
   /** What runs a program on the machine. Empty if it is off or has no shell. */
   readonly prefix: readonly string[];
+  /** What adds the variables of the machine's profile. Default: nothing. */
+  readonly loginPrefix?: readonly string[] | undefined;
   readonly cwd?: string | undefined;
   readonly env?: Readonly<Record<string, string | undefined>> | undefined;
   /** The variables of the machine's shells that the command must not get. */
@@ -51,10 +53,21 @@ export function startCommand(call: ShellCall, commandLineOf: (text: string) => r
 
 /** The command line on this computer that runs the text in a bash on the machine. */
 export function commandLineOn(target: CommandTarget, text: string): readonly string[] {
-  const { cwd = "/root", env = {}, name, prefix, unset = [] } = target;
+  const { cwd = "/root", env = {}, loginPrefix = [], name, prefix, unset = [] } = target;
   if (prefix.length === 0) return ["bash", "--norc", "-c", `echo '${name} is off, or has no shell' >&2; exit 255`];
 
   const unsetFlags = unset.map((variable) => `--unset=${variable}`);
   const assignments = Object.entries(env).map((pair) => pair.join("="));
-  return [...prefix, "env", `--chdir=${cwd}`, ...unsetFlags, ...assignments, "bash", "--norc", "-c", text];
+  return [
+    ...prefix,
+    "env",
+    `--chdir=${cwd}`,
+    ...unsetFlags,
+    ...assignments,
+    ...loginPrefix,
+    "bash",
+    "--norc",
+    "-c",
+    text,
+  ];
 }

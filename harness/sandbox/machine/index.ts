@@ -44,7 +44,7 @@ export {
   SYSTEM_PATH,
   workDirOf,
 } from "./process/paths.ts";
-export { UNSET_LIST_VARIABLE, VARIABLES_FILE } from "./shell-driver.ts";
+export { HAS_VARIABLES_MARK, UNSET_LIST_VARIABLE, VARIABLES_FILE } from "./shell-driver.ts";
 export { HostError, NoCgroupError } from "./host-error.ts";
 export { whyOneUser } from "./process/user-ids.ts";
 export { inotifyProblem, kernelVersionProblem, trafficControlProblem, type KernelProblem } from "./kernel.ts";

@@ -1,6 +1,7 @@
 /** Detects and opens the two machine backends (substrates): host processes and Docker. */
 import { DrillError } from "../../core/index.ts";
 import type { EnvironmentRecord, PackageRecord, ProgramRecord } from "../../ledger/index.ts";
+import { BaseImages } from "./base-image/base-images.ts";
 import { capabilitiesNotInDocker, capabilitiesNotInNamespaces } from "./capabilities.ts";
 import type { EngineAddress } from "./containers/engine.ts";
 import { HostError } from "./host-error.ts";
@@ -19,6 +20,8 @@ export interface HostSupport {
   readonly engine: EngineAddress | null;
   /** Pulls or builds the container images, if any are needed, and reports progress. */
   prepare(options: PrepareOptions): Promise<HostSetup>;
+  /** What `prepare` has unpacked for later runs. Dispose it after the last one. */
+  readonly preparedFiles?: Disposable;
 }
 
 /** What had to be built on the host before a drill's machines can start. */
@@ -61,7 +64,7 @@ interface PrepareOptions {
 /** The two ways to run a drill's machines: in Linux namespaces (`process`) or in Docker. */
 export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   process: {
-    find: async () => ({ isolation: await detectIsolation(), engine: null, prepare: prepareNamespaces }),
+    find: findNamespaces,
     describeHost: () => ({ isolation: "namespaces", absentCapabilities: capabilitiesNotInNamespaces() }),
     open: openProcessSubstrate,
   },
@@ -79,12 +82,21 @@ export const SUBSTRATES: Readonly<Record<SubstrateKind, SubstrateDriver>> = {
   },
 };
 
-async function prepareNamespaces(options: PrepareOptions): Promise<HostSetup> {
+async function findNamespaces(): Promise<HostSupport> {
+  const isolation = await detectIsolation();
+  const baseImages = new BaseImages();
+
+  return {
+    isolation,
+    engine: null,
+    prepare: async (options) => prepareNamespaces(options, baseImages),
+    preparedFiles: baseImages,
+  };
+}
+
+async function prepareNamespaces(options: PrepareOptions, baseImages: BaseImages): Promise<HostSetup> {
   const { baseImage, packages = [] } = options;
-  if (baseImage !== undefined) {
-    const { prepareBaseImage } = await import("./base-image/unpack-image.ts");
-    return { image: null, ...(await prepareBaseImage(baseImage, options)) };
-  }
+  if (baseImage !== undefined) return { image: null, ...(await baseImages.prepare(baseImage, options)) };
 
   const { requireLocalPackages } = await import("../programs/index.ts");
   return { image: null, packages: await requireLocalPackages(packages) };

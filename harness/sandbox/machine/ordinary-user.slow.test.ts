@@ -1,11 +1,22 @@
 /** Drills as the user `nobody`. This file has its own mount namespace, so its subordinate ids exist nowhere else. */
-import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+// @images images
+import {
+  copyFileSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { execa } from "execa";
 import { test as baseTest, expect } from "vitest";
 import { resolveOldPrograms } from "../../../fixtures/live/old-programs.ts";
 import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { baseImageOrSkip } from "../../../fixtures/machine/base-image.ts";
 import { siteFiles } from "../../../fixtures/sites/site-files.ts";
 import { writeFilesIn } from "../../../fixtures/sites/write-files.ts";
 import { messageOf } from "../../core/index.ts";
@@ -40,6 +51,39 @@ etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name n1
 systemctl start etcd
 \`\`\``,
 };
+
+/** The installer gives files to a user of its own, deletes one of the image, and puts etcd on the PATH of a login. */
+const INSTALLED_SITE = {
+  "drill.ts": FILES["drill.ts"].replace("members: 1", 'site: "site"'),
+  "runbook.md": "```sh\ninstall -d /srv/private\ntest ! -e /usr/bin/yes\nkvd --version\nsystemctl start etcd\n```",
+  "site/site.yaml": "baseImage: debian:13\nhosts: { n1: { address: 192.0.2.1 } }\ninstall: { script: install.sh }",
+  "site/install.sh": "#!/bin/bash\nset -e\nscp etcd n1:/usr/bin/\nssh n1 bash -e <member.sh\n",
+  "site/member.sh": `useradd --system kv
+rm /usr/bin/yes
+mkdir /opt/kv && ln -s /usr/bin/etcd /opt/kv/kvd
+echo 'PATH=$PATH:/opt/kv' >/etc/profile.d/kv.sh
+cat >/usr/lib/systemd/system/etcd.service <<END
+[Service]
+Type=notify
+User=kv
+StateDirectory=kv
+ExecStart=/usr/bin/etcd --name n1 --data-dir /var/lib/kv/data --listen-client-urls http://0.0.0.0:2379 \\
+  --advertise-client-urls http://192.0.2.1:2379 --listen-peer-urls http://192.0.2.1:2380 \\
+  --initial-advertise-peer-urls http://192.0.2.1:2380 --initial-cluster n1=http://192.0.2.1:2380
+[Install]
+WantedBy=multi-user.target
+END
+systemctl enable --now etcd`,
+};
+
+/** The user may not reach this computer's engine. This client has the machines' image, as an archive in the home folder. */
+const DOCKER_WITH_IMAGE = `#!/bin/sh
+case $1 in
+  version) echo 28.0.0 28.0.0 ;;
+  image | create) echo 0123abcd ;;
+  export) cat ~/image.tar ;;
+  context | info) exit 1 ;;
+esac`;
 
 interface User {
   readonly home: string;
@@ -181,6 +225,36 @@ test.for([
     expect(all.replaceAll(/\s+/g, " ")).toContain(answer);
   },
 );
+
+test("installs a site on its base image with subordinate ids, and leaves no files", async ({ task, user }) => {
+  const { folder } = await baseImageOrSkip(task.context);
+  const { etcd = "" } = await programsOrSkip(task.context, "etcd");
+  await user.giveSubordinateIds();
+
+  await execa`tar --create --numeric-owner --file=${user.home}/image.tar --directory=${folder} .`;
+  writeFileSync(join(user.home, "bin/docker"), DOCKER_WITH_IMAGE, { mode: 0o755 });
+  writeFilesIn(join(user.home, "own"), INSTALLED_SITE);
+  copyFileSync(etcd, join(user.home, "own/site/etcd"));
+
+  const { all, exitCode } = await user.drillbook("run", "./own", "--rate", "20");
+
+  expect(exitCode, all).toBe(0);
+  await expect.poll(() => globSync(join(user.home, ".local/state/drillbook/{drillbook-private-*,*/*}"))).toEqual([]);
+});
+
+test.for([
+  { hasIds: false, remedy: /users other than root\. To enable them, run `sudo / },
+  { hasIds: true, remedy: /baseImage \(debian:13\) needs Docker.* install and start Docker/ },
+])("skips a site with a base image without Docker (subordinate ids: $hasIds)", async ({ hasIds, remedy }, { user }) => {
+  if (hasIds) await user.giveSubordinateIds();
+  writeFileSync(join(user.home, "bin/docker"), "#!/bin/sh\nexit 1", { mode: 0o755 });
+  writeFilesIn(join(user.home, "own"), INSTALLED_SITE);
+
+  const { all, exitCode } = await user.drillbook("run", "./own");
+
+  expect(exitCode, all).toBe(4);
+  expect(all.replaceAll(/\s+/g, " ")).toMatch(remedy);
+});
 
 test("removes the files of subordinate users with `clean` after a crash", async ({ user }) => {
   await user.giveSubordinateIds();

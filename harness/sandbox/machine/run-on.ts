@@ -6,6 +6,8 @@ interface Limits {
   readonly timeoutMs: number;
   /** Leaves stdout out of the error. */
   readonly hidesOutput?: boolean | undefined;
+  /** See `SessionOptions.isLogin`. */
+  readonly isLogin?: boolean;
 }
 
 /**
@@ -16,14 +18,15 @@ interface Limits {
 export async function runOn(
   machine: Pick<MachineDriver, "name" | "openSession">,
   command: string,
-  { hidesOutput, signal, timeoutMs }: Limits,
+  { hidesOutput, isLogin, signal, timeoutMs }: Limits,
   variables: Readonly<Record<string, string>> = {},
 ): Promise<string> {
   const stdout: Uint8Array[] = [];
   const stderr: Uint8Array[] = [];
 
   const runInSession = async () => {
-    await using session = await machine.openSession(variables, { onStderr: (chunk) => void stderr.push(chunk) });
+    const onStderr = (chunk: Uint8Array): void => void stderr.push(chunk);
+    await using session = await machine.openSession(variables, { isLogin, onStderr });
     return await session.run(command, { timeoutMs, signal, output: (chunk) => void stdout.push(chunk) });
   };
 

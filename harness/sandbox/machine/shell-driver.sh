@@ -20,7 +20,7 @@ exec 250<&0 251>&1 0</dev/null
 umask 022
 
 for __drillbook_word in $DRILLBOOK_UNSET; do
-  unset "$__drillbook_word"
+  [[ -n $DRILLBOOK_HAS_VARIABLES ]] || unset "$__drillbook_word"
 done
 
 __drillbook_pending=''

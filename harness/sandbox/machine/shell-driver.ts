@@ -6,6 +6,12 @@ import { programText } from "./program-text.ts";
 /** This environment variable lists the variables to unset in a shell and its ssh sessions. */
 export const UNSET_LIST_VARIABLE = "DRILLBOOK_UNSET";
 
+/**
+ * Set in a shell on a machine from an image, once it has the machine's variables without those of the unset list. Any
+ * of that list that it has then comes from the user's profile, and must stay.
+ */
+export const HAS_VARIABLES_MARK = "DRILLBOOK_HAS_VARIABLES";
+
 /** The byte before and after the marker that ends a block's output. Normal output lacks this control character. */
 export const MARKER_DELIMITER = 0x1e;
 
@@ -17,21 +23,25 @@ export function shellDriver(): string {
 /** Sets the machine's variables. The ~/.bashrc of each user but root sources it. */
 export const VARIABLES_FILE = "/etc/.drillbook-variables";
 
-/** Sets root's variables on a machine whose ~/.bashrc is not Drillbook's to write. */
-export const ROOT_VARIABLES_FILE = "/root/.drillbook-variables";
+type Variable = readonly [name: string, value: string];
+
+/** The script that sets root's variables, and the one for all other users. */
+export function variableScriptsOf(
+  environment: Readonly<Record<string, string>>,
+  scriptOf: (variables: readonly Variable[]) => string,
+): { readonly ofRoot: string; readonly ofOthers: string } {
+  const variables = Object.entries(environment);
+  const withoutRootsOwn = variables.filter(([name]) => name !== "HOME" && name !== "USER");
+  return { ofRoot: scriptOf(variables), ofOthers: scriptOf(withoutRootsOwn) };
+}
 
 /** Gives these variables to shells that come through SSH. */
-export async function writeVariables(
-  disk: Disk,
-  environment: Readonly<Record<string, string>>,
-  fileOfRoot = "/root/.bashrc",
-): Promise<void> {
-  const exportOf = ([name, value]: readonly [string, string]): string => `export ${name}=${shellQuote(value)}\n`;
-  const scriptOf = (variables: readonly (readonly [string, string])[]): string =>
-    `${variables.map(exportOf).join("")}unset $${UNSET_LIST_VARIABLE}\n`;
+export async function writeVariables(disk: Disk, environment: Readonly<Record<string, string>>): Promise<void> {
+  const { ofOthers, ofRoot } = variableScriptsOf(environment, (variables) => {
+    const exports = variables.map(([name, value]) => `export ${name}=${shellQuote(value)}\n`);
+    return `${exports.join("")}unset $${UNSET_LIST_VARIABLE}\n`;
+  });
 
-  const ofRoot = Object.entries(environment);
-  const ofEveryone = ofRoot.filter(([name]) => name !== "HOME" && name !== "USER");
-  await disk.write(fileOfRoot, scriptOf(ofRoot));
-  await disk.write(VARIABLES_FILE, scriptOf(ofEveryone));
+  await disk.write("/root/.bashrc", ofRoot);
+  await disk.write(VARIABLES_FILE, ofOthers);
 }

@@ -109,8 +109,10 @@ export interface MachineDriver {
   readonly address: string;
   /** The machine's files. Those of a pod are its volume's. */
   readonly disk: Disk;
-  /** If its /usr is writable: a disk on which /usr has only what differs from the host's. */
+  /** If its /usr is writable: a disk on which /usr has only what differs from the host's, or from `usrLayers`. */
   readonly ownUsr?: Disk | undefined;
+  /** On a machine from an image: the disks whose /usr it has inherited, topmost first. They never change. */
+  readonly usrLayers?: (() => readonly Disk[]) | undefined;
   /** Environment variables of every shell on this machine. */
   readonly environment: Readonly<Record<string, string>>;
   /** Adds environment variables for all new shells, including ssh sessions and those on a replacement machine. */
@@ -120,6 +122,8 @@ export interface MachineDriver {
    * @throws DrillError `harness` if the machine is switched off.
    */
   commandPrefix?(environment: Readonly<Record<string, string>>): readonly string[];
+  /** Follows `commandPrefix` to add the variables of root's profile. Only a machine from an image has a profile. */
+  readonly loginPrefix?: readonly string[] | undefined;
   /**
    * Returns the command prefix that runs a program of the host in the machine's network, unseen by the machine's processes.
    * Absent on kind's nodes.
@@ -146,6 +150,8 @@ export interface Shutdown {
 export interface SessionOptions {
   /** The folder in which the shell starts. Default: /root. */
   readonly folder?: string | undefined;
+  /** Whether it runs the user's commands, and so starts through `loginPrefix`. Default: false. */
+  readonly isLogin?: boolean | undefined;
   /** Receives stderr, which is complete once the session is disposed. Default: stderr is part of each block's output. */
   readonly onStderr?: (chunk: Uint8Array) => void;
 }

@@ -35,6 +35,11 @@ export interface AnsibleRequirements {
   readonly collections?: readonly Collection[] | undefined;
 }
 
+interface PackageOptions extends ResolveOptions {
+  /** The version of the machines' Python, such as `3.13`. Default: they have the host's. */
+  readonly pythonVersion?: string | undefined;
+}
+
 interface ProgramsWithPackages {
   readonly programs: Programs;
   /** The paths of the wheels and the collections' archives. Undefined unless Ansible is among the programs. */
@@ -47,28 +52,57 @@ interface ProgramsWithPackages {
  */
 export async function resolveProgramsWithPackages(
   names: readonly string[],
-  options: ResolveOptions,
+  options: PackageOptions,
   { collections, python }: AnsibleRequirements = {},
 ): Promise<ProgramsWithPackages> {
   // The team's requirements come first, because they may choose the version of ansible-core.
   const ownWheels = names.includes(ANSIBLE_PROGRAM) ? await downloadWheels(python ?? [], [], options) : [];
-  const coreWheel = ownWheels.find((wheel) => basename(wheel).startsWith("ansible_core-"));
-  const coreVersion = coreWheel && basename(coreWheel).split("-")[1];
+  const coreWheel = ownWheels.find(isCoreWheel);
 
-  const versions = { ...(coreVersion && { ansible: coreVersion }), ...options.versions };
-  const programs = await resolvePrograms(names, { ...options, versions });
-  const core = programs.find(({ name, source }) => name === ANSIBLE_PROGRAM && source === "pypi");
-  if (core === undefined) return { programs, ansiblePackages: undefined };
+  const programsForHost = await resolveWithCore(names, coreWheel, options);
+  const coreForHost = findCore(programsForHost);
+  if (coreForHost === undefined) return { programs: programsForHost, ansiblePackages: undefined };
+
+  // An image's Python needs compiled libraries of its own, and may be too old for the host's ansible-core.
+  const hasOtherPython = options.pythonVersion !== undefined;
+  const requirements = [...(python ?? []), `ansible-core<=${coreForHost.version}`];
+  const wheels = hasOtherPython ? await downloadWheels(requirements, [], options) : ownWheels;
+
+  const fittingWheel = wheels.find(isCoreWheel);
+  const isCoreTooNew = fittingWheel !== undefined && versionOf(fittingWheel) !== coreForHost.version;
+  const programs = isCoreTooNew ? await resolveWithCore(names, fittingWheel, options) : programsForHost;
+  const core = findCore(programs) ?? coreForHost;
 
   const defaults = python === undefined ? [...DEFAULT_LIBRARIES] : [];
   if (collections === undefined && coreWheel === undefined) defaults.push(fullPackageFor(core));
 
   const ansiblePackages = [
-    ...ownWheels.filter((wheel) => wheel !== coreWheel),
+    ...wheels.filter((wheel) => !isCoreWheel(wheel)),
     ...(await downloadWheels(defaults, ["--no-deps"], options)),
     ...(await downloadFromGalaxy(collections ?? [], core, options)),
   ];
   return { programs, ansiblePackages };
+}
+
+async function resolveWithCore(
+  names: readonly string[],
+  coreWheel: string | undefined,
+  options: ResolveOptions,
+): Promise<Programs> {
+  const versions = { ...(coreWheel && { ansible: versionOf(coreWheel) }), ...options.versions };
+  return resolvePrograms(names, { ...options, versions });
+}
+
+function findCore(programs: Programs): ResolvedProgram | undefined {
+  return programs.find(({ name, source }) => name === ANSIBLE_PROGRAM && source === "pypi");
+}
+
+function isCoreWheel(wheel: string): boolean {
+  return basename(wheel).startsWith("ansible_core-");
+}
+
+function versionOf(wheel: string): string {
+  return basename(wheel).split("-")[1] ?? "";
 }
 
 function fullPackageFor(core: ResolvedProgram): string {
@@ -78,12 +112,13 @@ function fullPackageFor(core: ResolvedProgram): string {
 
 async function downloadWheels(
   requirements: readonly string[],
-  flags: readonly string[],
-  options: ResolveOptions,
+  ownFlags: readonly string[],
+  options: PackageOptions,
 ): Promise<readonly string[]> {
   if (requirements.length === 0) return [];
 
-  const { machine = localHost() } = options;
+  const { machine = localHost(), pythonVersion } = options;
+  const flags = pythonVersion === undefined ? ownFlags : [...ownFlags, `--python-version=${pythonVersion}`];
   const name = cacheNameOf([requirements, flags, await pythonTag(machine)]);
 
   const folder = await ensureCachedFolder(machine, name, async (cwd) => {

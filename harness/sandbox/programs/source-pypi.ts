@@ -7,7 +7,7 @@ import { installCommand } from "./debian-packages.ts";
 import { runPackageManager } from "./package-manager.ts";
 import type { Lookup, ProgramGroup, ToolHost } from "./program.ts";
 
-/** The machines have this computer's /usr, and so this Python. */
+/** The Python of this computer, and that of every machine. */
 export const PYTHON = "/usr/bin/python3";
 const WRAPPER_TEMPLATE = new URL("python-module.sh", import.meta.url);
 

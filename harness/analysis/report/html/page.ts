@@ -153,12 +153,16 @@ function describeSeen(seen: boolean | null): string {
 function environmentSection(ledger: Ledger, result: DrillResult): Element {
   const { environment: env, runId, seed, substrate, system } = result;
   const machines = [...hostNamesOf(ledger)].map(([node, host]) => `${host} is ${node}`);
+  const { baseImage } = env;
   const memoryGiB = (env.memoryBytes / 2 ** 30).toFixed(1);
   return foldedSection("environment", "Environment", false, [
     terms([
       ["run", `${runId}, seed ${seed}`],
       ["system", `${system} on ${substrate} (${env.isolation})`],
       ...(machines.length === 0 ? [] : [["test machines", machines.join(", ")] as const]),
+      ...(baseImage === undefined
+        ? []
+        : [["image", `${baseImage.name} (${baseImage.os}), sha256:${baseImage.id}`] as const]),
       ["host", `${env.os}, kernel ${env.kernel}, ${env.arch}, ${env.cpus} CPUs, ${memoryGiB} GiB`],
       ["Drillbook", `${env.drillbook}, Node ${env.node}`],
       ["time spent on", formatTimeSpent(figuresOf(result).conditions.timeSpentMs)],

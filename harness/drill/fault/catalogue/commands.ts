@@ -95,7 +95,7 @@ function commandFails(command: string, withinMs: number): Probe {
 }
 
 async function exitCodeOf(command: string, { machine }: ClusterNode, { run }: ProbeContext): Promise<number | null> {
-  await using shell = await machine.openSession({});
+  await using shell = await machine.openSession({}, { isLogin: true });
   const { exitCode } = await shell.run(command, {
     signal: run.signal,
     timeoutMs: COMMAND_TIMEOUT_MS,

@@ -49,7 +49,7 @@ export class FileLog implements ChangeObserver, Disposable {
 
     this.#options = options;
     this.#machines = machines.map(
-      (machine) => new MachineFiles(machine, new FileTree({ ...shared, disk: machine.disk })),
+      (machine) => new MachineFiles(machine, new FileTree({ ...shared, disk: machine.disk, usr: machine.usr })),
     );
   }
 

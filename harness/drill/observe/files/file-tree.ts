@@ -9,6 +9,7 @@ import type { Disk, FileStats } from "../../../sandbox/machine/index.ts";
 import type { Store } from "../../../sandbox/store/index.ts";
 import { FileDescriber, identityOf, type SeenFile, type StoreFile } from "./describe-file.ts";
 import { isIgnored, readOnlyMountPoints, ROOT_FOLDERS } from "./ignored-paths.ts";
+import { InheritedFiles, type LayeredUsr } from "./inherited-files.ts";
 
 export type FileTreeGap = Pick<EntryOf<"change-gap">, "detail" | "reason">;
 
@@ -24,6 +25,7 @@ export interface Scan {
 
 interface TreeOptions extends Pick<Store, "dataFilesIn" | "dataPartOf"> {
   readonly disk: Disk;
+  readonly usr?: LayeredUsr | undefined;
   /** The key of the digests. */
   readonly key: Uint8Array;
   readonly onEvent: () => void;
@@ -42,6 +44,7 @@ export class FileTree implements Disposable {
 
   readonly #options: TreeOptions;
   readonly #describer: FileDescriber;
+  readonly #inherited: InheritedFiles | undefined;
   readonly #children = new Map<string, readonly string[]>();
   readonly #watches = new Map<string, DisposableStack>();
   readonly #staleFolders = new Set<string>();
@@ -52,7 +55,10 @@ export class FileTree implements Disposable {
 
   constructor(options: TreeOptions) {
     this.#options = options;
-    this.#describer = new FileDescriber(options.disk, options.key, options.dataPartOf);
+
+    const describerOn = (disk: Disk): FileDescriber => new FileDescriber(disk, options.key, options.dataPartOf);
+    this.#describer = describerOn(options.disk);
+    this.#inherited = options.usr && new InheritedFiles(options.usr, describerOn);
   }
 
   /** Makes the next scan read these folders. Default: all. */
@@ -110,6 +116,7 @@ export class FileTree implements Disposable {
 
       this.#update(folder, this.#describer.folder(disk.stat(folder), storeFiles));
       yield* this.#scanChildren(folder, children);
+      for (const path of this.#inherited?.deletedIn(folder) ?? []) this.#keepEarlier(path);
     } catch (error) {
       this.#noteFailure(folder, error);
     }
@@ -203,7 +210,9 @@ export class FileTree implements Disposable {
   }
 
   #keepEarlier(path: string): void {
-    if (!this.#scan.earlier.has(path)) this.#scan.earlier.set(path, this.files.get(path));
+    if (this.#scan.earlier.has(path)) return;
+
+    this.#scan.earlier.set(path, this.files.get(path) ?? this.#inherited?.take(path));
   }
 
   #noteFailure(folder: string, error: unknown): void {

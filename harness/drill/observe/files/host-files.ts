@@ -1,12 +1,15 @@
-/** Hides the host's /usr from the change log. Machines share that folder, and it is too large to observe. */
+/** Hides the /usr of the host or of an image from the change log. Machines share that folder, and it is too large to observe. */
 import { posix } from "node:path";
 import { tryOr } from "../../../core/index.ts";
 import type { Disk, MachineDriver } from "../../../sandbox/machine/index.ts";
 
+/** Whether a path lies in the part of /usr that machines share. */
+export function isShared(path: string): boolean {
+  return /^\/usr(?:$|\/(?!local(?:$|\/)))/.test(path);
+}
+
 /** The machine's disk, on which /usr lists only the machine's own files. Without any, `/` does not list it. */
 export function withoutHostFiles({ disk, ownUsr }: MachineDriver): Disk {
-  const isShared = (folder: string): boolean => /^\/usr(?:$|\/(?!local(?:$|\/)))/.test(folder);
-
   return {
     ...disk,
     *entries(folder) {

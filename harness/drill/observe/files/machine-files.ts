@@ -3,10 +3,13 @@ import { isEmptiedAtBoot } from "../../../analysis/changes/index.ts";
 import type { Disk } from "../../../sandbox/machine/index.ts";
 import { diffFiles, isSameFile, removedFilesOf, type FileDifference } from "./diff-files.ts";
 import type { FileTree, FileTreeGap, Scan, Work } from "./file-tree.ts";
+import type { LayeredUsr } from "./inherited-files.ts";
 
 export interface ObservedMachine {
   readonly name: string;
   readonly disk: Disk;
+  /** What `disk` hides of /usr. Default: nothing. */
+  readonly usr?: LayeredUsr;
   isOn(): boolean;
   isMemberRunning(): boolean;
   /** The services with a process that a signal has stopped. Default: none. */

@@ -20,7 +20,12 @@ export function observedMachines({ nodes, secondCluster, workers = [], workstati
 
   return candidates
     .filter(({ machine }) => machine.commandPrefix !== undefined)
-    .map(({ machine, ...fields }) => ({ ...fields, disk: withoutHostFiles(machine), isOn: () => isOn(machine) }));
+    .map(({ machine, ...fields }) => ({
+      ...fields,
+      disk: withoutHostFiles(machine),
+      usr: machine,
+      isOn: () => isOn(machine),
+    }));
 }
 
 function isOn({ disk }: MachineDriver): boolean {

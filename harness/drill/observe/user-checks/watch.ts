@@ -121,7 +121,7 @@ async function tryCommand(
   timeoutMs: number,
 ): Promise<UserCheckTry> {
   const host = hostNameOf(run, machine.name);
-  await using shell = await machine.openSession({}).catch(() => null);
+  await using shell = await machine.openSession({}, { isLogin: true }).catch(() => null);
   if (shell === null) return { holds: null, detail: `${host} is powered off` };
 
   // In a subshell, `exit` ends the command and not the session. Without it, bash 5.2 runs the ERR trap for `( ! a | b )`.

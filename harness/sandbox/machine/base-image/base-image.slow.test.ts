@@ -1,4 +1,5 @@
 /** Boots real machines from Debian's image. */
+// @images images
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { baseImageOrSkip } from "../../../../fixtures/machine/base-image.ts";
@@ -8,6 +9,7 @@ import { openProcessSubstrate } from "../kinds.ts";
 import { stateFolder } from "../process/paths.ts";
 import { privateFolder } from "../process/private-folder.ts";
 import { runOn } from "../run-on.ts";
+import { UNSET_LIST_VARIABLE } from "../shell-driver.ts";
 import type { MachineDriver } from "../substrate.ts";
 
 /** Builds and installs a package whose maintainer script adds a user and starts a service, as Debian's helpers do. */
@@ -47,6 +49,28 @@ test("boots a server with the image's system, on which packages install and star
   expect(workstation.disk.exists("/usr/lib/systemd/system/napper.service")).toBe(false);
 });
 
+test("gives a login the variables of the profile, also over ssh, and other shells none", async (context) => {
+  const baseImage = await baseImageOrSkip(context);
+  await using scratch = scratchRun(stateFolder());
+  await using substrate = await openProcessSubstrate({ ...scratch, baseImage });
+  const node = await substrate.createNode({ name: "n1", programs: {} });
+
+  await node.export({ ETCDCTL_ENDPOINTS: "preset", ETCDCTL_CERT: "preset", ETCDCTL_KEY: "listed" });
+  await node.disk.write("/etc/profile.d/etcd.sh", "echo Welcome; PATH=/opt/etcd:$PATH; export ETCDCTL_ENDPOINTS=team");
+  await node.disk.append("/etc/environment", 'REGION="eu 1"\n');
+  await node.disk.append("/root/.bashrc", '[ -z "$PS1" ] && return\nexport TYPED=yes\n');
+
+  const print = 'echo "${PATH%%:*},$REGION,$ETCDCTL_ENDPOINTS,$ETCDCTL_CERT,$ETCDCTL_KEY"';
+  const asLogin = async (command: string): Promise<string> => {
+    const limits = { ...scratch.run, timeoutMs: 30_000, isLogin: true };
+    return runOn(node, command, limits, { [UNSET_LIST_VARIABLE]: "ETCDCTL_ENDPOINTS ETCDCTL_CERT" });
+  };
+
+  expect(await asLogin(`${print}; echo $TYPED`)).toBe("/opt/etcd,eu 1,team,,listed\nyes\n");
+  expect(await asLogin(`ssh -T n1 <<'END' | tail -1\n${print}\nEND`)).toBe("/opt/etcd,eu 1,team,,listed\n");
+  expect(await shellOf(node, scratch.run)(print)).toBe("/usr/local/sbin,,preset,preset,listed");
+});
+
 test("boots a later run from saved disks, and replaces a machine with a blank one", async (context) => {
   const baseImage = await baseImageOrSkip(context);
   using folder = privateFolder(stateFolder());
@@ -75,7 +99,7 @@ test("boots a later run from saved disks, and replaces a machine with a blank on
   await using substrate = await openProcessSubstrate({ ...scratch, baseImage, savedDisks });
   // In another order, the machines would get each other's addresses.
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: {} });
-  const node = await substrate.createNode({ name: "n1", programs: { mine: "/usr/bin/true" } });
+  const node = await substrate.createNode({ name: "n1", programs: {} });
   const onNode = shellOf(node, scratch.run);
   const onWorkstation = shellOf(workstation, scratch.run);
 
@@ -93,5 +117,5 @@ test("boots a later run from saved disks, and replaces a machine with a blank on
   await node.deleteMachine("fault");
   await node.installMachine();
 
-  expect(await onWorkstation("ssh n1 'id -u napper 2>/dev/null; type -p yes mine nap; true'")).toBe("/usr/bin/yes");
+  expect(await onWorkstation("ssh n1 'id -u napper 2>/dev/null; type -p yes nap; true'")).toBe("/usr/bin/yes");
 });

@@ -7,10 +7,13 @@ import { mkdir, readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { FilledDisk, MachineSystem, NewMachine } from "../namespaces/machine-system.ts";
 import { linkPrograms } from "../namespaces/programs.ts";
-import { runOnHost } from "../process/paths.ts";
+import { runOnHost, SYSTEM_PATH } from "../process/paths.ts";
+import { programText } from "../program-text.ts";
 import type { BaseImage } from "../substrate.ts";
 import { configureBlankDisk, writeImageVariables } from "./configure-disk.ts";
 import { savedDiskOf } from "./saved-disks.ts";
+
+const READ_PROFILE = new URL("read-profile.sh", import.meta.url);
 
 /** The host's path of a library folder may lie in a home folder, which the image closes to other users. */
 const LIBRARIES_FOLDER = "/var/lib/.drillbook-programs";
@@ -20,8 +23,8 @@ const LOGIN_UNITS = ["basic.target", "systemd-user-sessions.service", "ssh.servi
 
 /** @param savedFolder a folder that `saveDisks` wrote. */
 export async function openImageSystem(image: BaseImage, workDir: string, savedFolder?: string): Promise<MachineSystem> {
-  const imageUsr = join(workDir, "image-usr");
-  await linkTree(join(image.folder, "usr"), imageUsr);
+  const imageLayer = join(workDir, "image");
+  await linkUsr(image.folder, imageLayer);
 
   const findSavedDisk = (name: string): string | undefined => {
     const savedDisk = savedFolder && savedDiskOf(savedFolder, name);
@@ -29,24 +32,23 @@ export async function openImageSystem(image: BaseImage, workDir: string, savedFo
   };
 
   const fillDisk = async (machine: NewMachine): Promise<FilledDisk> => {
-    const { disk, folders, isReplacement, key, name } = machine;
+    const { disk, folders, isReplacement, key, name, programs } = machine;
 
-    const programs = isReplacement ? {} : machine.programs;
     const mountPointOf = (folder: string): string => join(LIBRARIES_FOLDER, basename(folder));
-    const readOnlyFolders = await linkPrograms(join(folders.programs, "local"), programs, mountPointOf);
-    const usrLayers = [folders.programs, imageUsr];
+    const readOnlyFolders = await linkPrograms(join(folders.programs, "usr/local"), programs, mountPointOf);
+    const usrLayers = [folders.programs, imageLayer];
 
     const savedDisk = isReplacement ? undefined : findSavedDisk(name);
     if (savedDisk === undefined) {
       await copyAllButUsr(image.folder, folders.disk);
       await configureBlankDisk(disk, name, key);
-      return { programs, readOnlyFolders, usrLayers };
+      return { readOnlyFolders, usrLayers };
     }
 
-    const savedUsr = join(folders.own, "saved-usr");
+    const savedLayer = join(folders.own, "saved");
     await copyAllButUsr(savedDisk, folders.disk);
-    await linkTree(join(savedDisk, "usr"), savedUsr);
-    return { programs, readOnlyFolders, usrLayers: [savedUsr, ...usrLayers] };
+    await linkUsr(savedDisk, savedLayer);
+    return { readOnlyFolders, usrLayers: [savedLayer, ...usrLayers] };
   };
 
   return {
@@ -55,6 +57,7 @@ export async function openImageSystem(image: BaseImage, workDir: string, savedFo
     hasWritableUsr: () => true,
     writeVariables: writeImageVariables,
     awaitedUnits: LOGIN_UNITS,
+    loginPrefix: ["/bin/bash", "--norc", "-c", programText(READ_PROFILE), "read-profile", SYSTEM_PATH],
   };
 }
 
@@ -69,9 +72,12 @@ async function copyAllButUsr(source: string, disk: string): Promise<void> {
 }
 
 /**
- * Copies a folder as hard links, with the overlay's marks for deleted files and replaced folders. With `--keep`, the
+ * Copies a root's /usr as hard links, with the overlay's marks for deleted files and replaced folders. With `--keep`, the
  * machines outlive the command that owns the source.
  */
-async function linkTree(source: string, target: string): Promise<void> {
-  await runOnHost("cannot link to a disk's files", ["cp", "--archive", "--link", "--preserve=xattr", source, target]);
+async function linkUsr(root: string, layer: string): Promise<void> {
+  await mkdir(layer);
+
+  const command = ["cp", "--archive", "--link", "--preserve=xattr", join(root, "usr"), layer];
+  await runOnHost("cannot link to a disk's files", command);
 }

@@ -24,17 +24,16 @@ import type { BaseImage } from "../substrate.ts";
 /** Where make-server.sh leaves what it has found out about the image. */
 const FACTS_FOLDER = "/.drillbook-image";
 
-/** The images that this process has unpacked, by id. They are removed when it ends. */
-const folderById = new Map<string, Promise<string>>();
-
-interface ImageOptions {
+/** What to add to an image, and how to report on that. */
+export interface ImageOptions {
   /** The site's Debian packages. Default: none. */
   readonly packages?: readonly string[] | undefined;
   readonly progress: (line: string) => void;
   readonly signal: AbortSignal;
 }
 
-interface PreparedImage {
+/** An unpacked image, and what the ledger says about it. */
+export interface PreparedImage {
   readonly baseImage: BaseImage;
   /** Has the image's name if the engine has only a contributor's imitation of it. */
   readonly imitatedImages: readonly string[];
@@ -42,21 +41,23 @@ interface PreparedImage {
 }
 
 /**
- * Builds the image if the engine lacks it, and unpacks it once for each command.
+ * Builds the image if the engine lacks it, and unpacks it.
+ * @param folders gets the unpacked files.
  * @throws DrillError `skipped`, with the remedy, without Docker or several users; `environment` if the build fails.
  */
 export async function prepareBaseImage(
   name: string,
   { packages = [], ...options }: ImageOptions,
+  folders: DisposableStack,
 ): Promise<PreparedImage> {
   const engine = await requireHostForImage(name);
   const reference = await ensureMachineImage(engine, { name, packages }, options);
   const id = (await imageId(engine, reference, options.signal))?.replace("sha256:", "") ?? "";
 
-  const unpacking = folderById.get(id) ?? unpack(engine, reference, options.signal);
-  folderById.set(id, unpacking);
-  unpacking.catch(() => folderById.delete(id));
-  const folder = await unpacking;
+  // A run links to these files, so they must be on the file system of its own folder. Some are setuid programs, so no
+  // other user of the host may reach them.
+  const folder = join(folders.use(privateFolder(stateFolder())).path, "root");
+  await unpack(engine, reference, folder, options.signal);
 
   return {
     baseImage: { name, id, folder, ...readFacts(folder) },
@@ -77,13 +78,7 @@ async function requireHostForImage(name: string): Promise<DockerEngine> {
   return engine;
 }
 
-/** The image has setuid programs, so no other user of the host may reach the folder. */
-async function unpack(engine: DockerEngine, reference: string, signal: AbortSignal): Promise<string> {
-  using unfinished = new DisposableStack();
-  // A run links to these files, so they must be on the file system of its own folder.
-  const { path } = unfinished.use(privateFolder(stateFolder()));
-
-  const root = join(path, "root");
+async function unpack(engine: DockerEngine, reference: string, root: string, signal: AbortSignal): Promise<void> {
   mkdirSync(root);
   chmodSync(root, 0o755);
 
@@ -110,9 +105,6 @@ async function unpack(engine: DockerEngine, reference: string, signal: AbortSign
   } finally {
     await dockerCommand(engine, ["rm", "--volumes", container]);
   }
-
-  unfinished.move();
-  return root;
 }
 
 /** An ordinary user gives the files to the subordinate ids that the machines' users will have. */

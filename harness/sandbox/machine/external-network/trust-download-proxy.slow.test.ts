@@ -1,4 +1,5 @@
 /** Downloads with the real programs of a machine from Debian's image. The only server is a mirror on loopback. */
+// @images images
 import { expect, test } from "vitest";
 import { baseImageOrSkip } from "../../../../fixtures/machine/base-image.ts";
 import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";

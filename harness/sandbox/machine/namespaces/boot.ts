@@ -21,7 +21,7 @@ export interface BootOptions {
   /** The host folder to mount at /usr/local. The machine's changes to it go to an overlay in the folder `local`. */
   readonly programs: string;
   readonly local: string;
-  /** For a machine from an image: the folders below its own /usr, topmost first. They take the place of `programs`. */
+  /** For a machine from an image: the folders whose `usr` lies below its own, topmost first. They take the place of `programs`. */
   readonly usrLayers?: readonly string[] | undefined;
   /** Folders of the host, such as those with shared libraries, by their mount point. */
   readonly readOnlyFolders: Readonly<Record<string, string>>;
@@ -81,7 +81,7 @@ function bootCommand(options: BootOptions, mounts: readonly string[]): readonly 
 
   // Pass --norc, because with a socket as stdin bash assumes an ssh session and reads ~/.bashrc.
   const mount = ["bash", "--norc", "-c", programText(new URL("boot.sh", import.meta.url)), "boot"];
-  const usrLayers = options.usrLayers?.join(":") ?? "";
+  const usrLayers = options.usrLayers?.map((layer) => `${layer}/usr`).join(":") ?? "";
   const mountArgs = [diskFolder, programs, local, String(isPrivileged), usrLayers, ...mounts];
 
   const hideHost = isPrivileged ? hideHostPrefix() : [];

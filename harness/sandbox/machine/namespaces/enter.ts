@@ -68,17 +68,23 @@ function carryVariables(environment: Readonly<Record<string, string>>): {
   return { hostEnvironment, envFlag: `--split-string=-i ${assignments.join(" ")}` };
 }
 
+interface RootShellOptions extends SessionOptions {
+  /** A command on the machine that starts the shell. Default: none. */
+  readonly prefix?: readonly string[] | undefined;
+}
+
 /** Starts a root shell in its own process group, with only the given environment. */
 export async function startRootShell(
   target: ShellTarget,
   environment: Readonly<Record<string, string>>,
-  { folder = "/root", onStderr }: SessionOptions = {},
+  { folder = "/root", onStderr, prefix = [] }: RootShellOptions = {},
 ): Promise<ShellConnection> {
   const { envFlag, hostEnvironment } = carryVariables(environment);
   const bashCommand = [
     "env",
     `--chdir=${folder}`,
     envFlag,
+    ...prefix,
     "bash",
     "--noprofile",
     "--norc",

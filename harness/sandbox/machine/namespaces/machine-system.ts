@@ -26,10 +26,7 @@ export interface NewMachine extends Pick<MachineOptions, "files" | "name" | "pro
 }
 
 /** What a machine needs to boot from a disk that a `MachineSystem` has filled. */
-export interface FilledDisk extends Pick<BootOptions, "readOnlyFolders" | "usrLayers"> {
-  /** Those of the machine's programs that belong in its /usr/local/bin. */
-  readonly programs: MachineOptions["programs"];
-}
+export type FilledDisk = Pick<BootOptions, "readOnlyFolders" | "usrLayers">;
 
 /** A source of operating systems for a run's machines. */
 export interface MachineSystem {
@@ -42,4 +39,6 @@ export interface MachineSystem {
   writeVariables(disk: Disk, environment: Readonly<Record<string, string>>): Promise<void>;
   /** The units that must have started before the machine is of use. */
   readonly awaitedUnits: readonly string[];
+  /** See `MachineDriver.loginPrefix`. */
+  readonly loginPrefix?: readonly string[];
 }

@@ -15,7 +15,7 @@ import {
 import type { Actor, Recorder } from "../../../ledger/index.ts";
 import { confinementFolderOf } from "../confinement/confinement.ts";
 import type { Disk } from "../disk/disk.ts";
-import { moveBetween, moveContentsBetween, openDisk } from "../disk/open-disk.ts";
+import { folderDisk, moveBetween, moveContentsBetween, openDisk } from "../disk/open-disk.ts";
 import { folderRoot, processRoot, type Root } from "../disk/resolve.ts";
 import type { DownloadAccess } from "../external-network/download-access.ts";
 import { trustDownloadProxy } from "../external-network/trust-download-proxy.ts";
@@ -95,7 +95,8 @@ export class ManagedMachine implements AsyncDisposable {
   #running: RunningMachine | undefined;
   #ownReboot: Promise<void> | undefined;
   #smallDisk: MountedDisk | undefined;
-  #filledDisk: FilledDisk = { programs: {}, readOnlyFolders: {} };
+  #filledDisk: FilledDisk = { readOnlyFolders: {} };
+  #usrLayers: readonly Disk[] = [];
   #servicesAtPowerCut: readonly string[] = [];
   #isClosed = false;
 
@@ -143,6 +144,7 @@ export class ManagedMachine implements AsyncDisposable {
       this.#smallDisk = this.#mounts.use(await mountDisk(this.#storedRoot, smallDisk));
     }
     this.#filledDisk = await system.fillDisk({ ...this.#options, folders, disk: this.#disk, key, isReplacement });
+    this.#usrLayers = this.#filledDisk.usrLayers?.map(folderDisk) ?? [];
 
     const isSaved = !isReplacement && system.hasSavedDisk(name);
     if (!isSaved) {
@@ -154,7 +156,7 @@ export class ManagedMachine implements AsyncDisposable {
 
     // Only a fault replaces a machine. A saved disk starts its own services, and no runbook has caused that.
     await this.#bootForLogin(isReplacement ? "fault" : "harness", isSaved ? ["multi-user.target"] : []);
-    await copyMissingPrograms(this.#disk, this.#filledDisk.programs);
+    await copyMissingPrograms(this.#disk, this.#options.programs);
     if (downloads !== undefined && !isSaved) await trustDownloadProxy(this.#disk, downloads);
   }
 
@@ -223,6 +225,7 @@ export class ManagedMachine implements AsyncDisposable {
 
       disk: this.#disk,
       ownUsr: system.hasWritableUsr(this.#options) ? openDisk(this.#storedRoot) : undefined,
+      usrLayers: () => this.#usrLayers,
       setAside: async (path, stashName) => this.#setAside(path, `/${stashName}`),
       moveBack: async (stashName, path) => this.#moveBack(`/${stashName}`, path),
 
@@ -232,6 +235,7 @@ export class ManagedMachine implements AsyncDisposable {
         await system.writeVariables(this.#disk, this.#environment);
       },
       commandPrefix: (variables) => sessionPrefix(this.#shellTarget(), this.#shellEnvironment(variables)),
+      loginPrefix: system.loginPrefix,
       openSession: async (variables, options) => this.#openSession(variables, options),
       lastShutdown: async () => this.#shutdowns.last(),
 
@@ -420,7 +424,8 @@ export class ManagedMachine implements AsyncDisposable {
   }
 
   async #openSession(variables: Variables, options?: SessionOptions): Promise<ShellSession> {
-    const shell = await startRootShell(this.#shellTarget(), this.#shellEnvironment(variables), options);
+    const prefix = options?.isLogin === true ? this.#shared.system.loginPrefix : undefined;
+    const shell = await startRootShell(this.#shellTarget(), this.#shellEnvironment(variables), { ...options, prefix });
     this.#shells.add(shell);
     void shell.ended.then(() => this.#shells.delete(shell));
     return shellSession(shell);
