@@ -17,7 +17,7 @@ export type { DataDirectory, KeyComparison, TlsFile } from "./member-entries.ts"
 export { areSettingsKnown, effectiveSettings, parseConfigFile } from "./settings.ts";
 export * from "./header.ts";
 export { HOST_RESOURCES } from "./refusal-entries.ts";
-export { entriesOf, readLedger, type Ledger } from "./reader.ts";
+export { entriesOf, installFailureOf, readLedger, type Ledger } from "./reader.ts";
 export { LEDGER_SCHEMA_VERSION } from "./upgrades.ts";
 export { confirmationsOf, restoredPathOf, type Confirmation } from "./confirmations.ts";
 export { redactVariable, RunFilter } from "./filter.ts";

@@ -4,6 +4,7 @@ import { hash } from "node:crypto";
 import { z } from "zod";
 import { DrillError, memoize, messageOf, tryOr } from "../core/index.ts";
 import { ENTRY_SCHEMAS, type EntryKind, type EntryOf, type LedgerEntry } from "./entries.ts";
+import type { InstallFailure } from "./install-entries.ts";
 import { LineTooLong, readLines } from "./lines.ts";
 import { HEADER, type LedgerHeader } from "./header.ts";
 import {
@@ -167,4 +168,9 @@ function formatIssues(error: z.ZodError): string {
   return error.issues
     .map((issue) => (issue.path.length === 0 ? issue.message : `${issue.path.join(".")}: ${issue.message}`))
     .join("; ");
+}
+
+/** Why the site's installer has left no cluster to drill. Undefined after a good install, and without one. */
+export function installFailureOf(ledger: Pick<Ledger, "entries">): InstallFailure | undefined {
+  return entriesOf(ledger, "install")[0]?.failure;
 }

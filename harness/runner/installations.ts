@@ -43,13 +43,16 @@ export class Installations implements AsyncDisposable {
   /** Waits for an install of this site that is under way. @returns undefined if the site needs no further install. */
   async claim(siteFolder: string): Promise<InstallClaim | undefined> {
     // This module loads with every command, and that one is slow to load.
-    const { privateFolder, stateFolder } = await import("../sandbox/machine/index.ts");
+    const { privateFolder, removeTree, stateFolder } = await import("../sandbox/machine/index.ts");
 
     while (this.#running.has(siteFolder)) await this.#running.get(siteFolder);
     if (this.#finished.has(siteFolder)) return undefined;
 
     // The machines' disks are in the state folder too, and /tmp may be too small for a copy of them.
     const { path } = this.#folders.use(privateFolder(stateFolder()));
+    // Files on the disks belong to the machines' users.
+    this.#folders.defer(async () => removeTree(path));
+
     const end = Promise.withResolvers<void>();
     this.#running.set(siteFolder, end.promise);
 

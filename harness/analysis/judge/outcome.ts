@@ -4,7 +4,7 @@
  */
 import { awaitsRestore } from "../changes/index.ts";
 import { memoize, worstOutcome, type Outcome } from "../../core/index.ts";
-import type { CheckId } from "../../ledger/index.ts";
+import { installFailureOf, type CheckId } from "../../ledger/index.ts";
 import type { CheckResult } from "./check.ts";
 import { isFailedStep, stopOf, type Evidence } from "./evidence.ts";
 import { findEarlyEnd } from "./excuses/early-end.ts";
@@ -58,7 +58,9 @@ const DECIDED_BEFORE_HEALING: ReadonlySet<CheckId> = new Set([
 
 /** The worst of the checks' outcomes, after `applyExcuses`, and of all else that prevents a pass. */
 export function decideOutcome(evidence: Evidence, checkOutcomes: readonly Outcome[]): Decision {
-  const reasons = [...failuresOfRun(evidence), ...limitsOfRun(evidence, checkOutcomes)];
+  // After a failed install, no drill has run whose limits would be of interest.
+  const limits = installFailureOf(evidence.ledger) ? [] : limitsOfRun(evidence, checkOutcomes);
+  const reasons = [...failuresOfRun(evidence), ...limits];
   const outcome = worstOutcome([...checkOutcomes, ...reasons.map((reason) => reason.outcome)]);
 
   const lacksDeclaredFailure = outcome === "passed" && evidence.spec.expected.kind === "failed";

@@ -8,7 +8,7 @@ import {
   type DrillResult,
   type Finding,
 } from "../judge/index.ts";
-import { entriesOf, type Ledger, type SecretSource } from "../../ledger/index.ts";
+import { entriesOf, installFailureOf, type Ledger, type SecretSource } from "../../ledger/index.ts";
 import { describeFailure, describeStop, examplesOf, sentencesIn } from "./failure.ts";
 import { describeFigures } from "./figures.ts";
 import { OUTCOME_MEANING, toSentence } from "./format.ts";
@@ -63,10 +63,13 @@ function explainOutcome(ledger: Ledger, result: DrillResult, failedStep: FailedS
 function explainMissingVerdict(ledger: Ledger, result: DrillResult, failedStep: FailedStep | null): Explanation {
   const { notes, outcome } = result;
 
-  const installFailure = entriesOf(ledger, "install")[0]?.failure;
+  const installFailure = installFailureOf(ledger);
   if (installFailure !== undefined) {
     return {
-      texts: [toSentence(installFailure.message), "No drill ran, so this says nothing about the runbook."],
+      texts: [
+        ...installFailure.message.split("\n").map(toSentence),
+        "No drill ran, so this says nothing about the runbook.",
+      ],
       notes: [],
     };
   }

@@ -1,6 +1,6 @@
 /** What a report says about the site's installer. */
 import { formatMs, listOf, unique } from "../../core/index.ts";
-import { entriesOf, type EntryOf, type InstallFailure, type Ledger } from "../../ledger/index.ts";
+import { entriesOf, installFailureOf, type EntryOf, type InstallFailure, type Ledger } from "../../ledger/index.ts";
 import type { FailureBlock } from "./blocks.ts";
 import { withErrorLines } from "./frame.ts";
 import { stepOutcome } from "./steps.ts";
@@ -41,14 +41,9 @@ function describeOmissions({ blockedDestinations, failure, skippedPlays }: Entry
   return sentences;
 }
 
-/** Whether the site's installer has left no cluster to drill. */
-export function hasInstallFailed(ledger: Ledger): boolean {
-  return entriesOf(ledger, "install").some(({ failure }) => failure !== undefined);
-}
-
 /** The task or line at which the installer has stopped, and the fix. Empty unless the install has failed. */
 export function blocksOfInstall(ledger: Ledger): readonly FailureBlock[] {
-  const failure = entriesOf(ledger, "install")[0]?.failure;
+  const failure = installFailureOf(ledger);
   if (failure === undefined) return [];
 
   const { help, step } = failure;

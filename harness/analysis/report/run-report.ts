@@ -1,6 +1,12 @@
 /** Builds the content that all report formats share. Does no I/O. */
 import { unique, type Outcome } from "../../core/index.ts";
-import { hostNamesOf, separateOtherServices, type HostNames, type Ledger } from "../../ledger/index.ts";
+import {
+  hostNamesOf,
+  installFailureOf,
+  separateOtherServices,
+  type HostNames,
+  type Ledger,
+} from "../../ledger/index.ts";
 import { CHECKS, followsFromDefect, sortBySeverity, type DrillResult, type Finding } from "../judge/index.ts";
 import { quoteUnreadyPods } from "./application.ts";
 import { describeCause, describeCausesWithFixes, describeQuote, stateBehindStop } from "./causes.ts";
@@ -8,7 +14,7 @@ import { linesOfBlock, numberBlocks, splitFailure, type FailureBlock } from "./b
 import { caveatsOf } from "./caveats.ts";
 import { backupFacts, factsOf, volumeFacts, type Fact } from "./facts.ts";
 import { openingOf } from "./headline.ts";
-import { blocksOfInstall, hasInstallFailed } from "./install.ts";
+import { blocksOfInstall } from "./install.ts";
 import { lastMemberErrors } from "./member-events.ts";
 import { describeDowntimes, objectivesOf, type Objective } from "./objectives.ts";
 import { siteYamlOf } from "./site-entries.ts";
@@ -91,7 +97,7 @@ export function runReport(recorded: Ledger, result: DrillResult): RunReport {
     objectives: objectivesOf(result),
     caveats: caveatsOf(ledger, result, notes),
     failedStep,
-    hasInstallFailed: hasInstallFailed(ledger),
+    hasInstallFailed: installFailureOf(ledger) !== undefined,
     stop: failedStep && describeFailedStep(ledger, failedStep),
     stopQuote: failedStep === null ? undefined : describeQuote(stateBehindStop(ledger, result, failedStep.step)),
     logs:

@@ -389,7 +389,10 @@ function detailsOf(entry: ProgressEntry, { labelOf, store }: Names): readonly st
   if (entry.kind === "restart" && (entry.event === "failed" || entry.event === "not-steady")) {
     return [`✗ ${entry.node === null ? "the cluster" : labelOf(entry.node)}: ${entry.detail}`];
   }
-  return entry.kind === "run-error" && entry.outcome === "broken" ? [`✗ ${entry.message}`] : [];
+  if (entry.kind !== "run-error" || entry.outcome !== "broken") return [];
+
+  // The verdict has the further lines.
+  return [`✗ ${entry.message.split("\n", 1)[0]}`];
 }
 
 function describeRowCount({ found, hasData, required }: Extract<ProgressEntry, { kind: "application-count" }>): string {

@@ -1,5 +1,5 @@
 /** In the worker: judges a drill that is still running, for `--debug`. */
-import { entriesOf, type LedgerEntry } from "../../ledger/index.ts";
+import { installFailureOf, type LedgerEntry } from "../../ledger/index.ts";
 import { renderCause, runReport } from "../../analysis/report/index.ts";
 import { judgeRun } from "../results/stored-run.ts";
 
@@ -25,6 +25,6 @@ export async function judgeFailedInstall(
   runDir: string,
 ): Promise<{ readonly cause: string; readonly node: string | undefined }> {
   const { ledger, result } = await judgeRun(runDir, []);
-  const node = entriesOf(ledger, "install")[0]?.failure?.step?.node;
+  const node = installFailureOf(ledger)?.step?.node;
   return { cause: renderCause(runReport(ledger, result)), node };
 }

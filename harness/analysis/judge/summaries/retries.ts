@@ -1,5 +1,5 @@
 /** `--retries`: which runs get another attempt, and which attempts count. */
-import { entriesOf, type Ledger } from "../../../ledger/index.ts";
+import { entriesOf, installFailureOf, type Ledger } from "../../../ledger/index.ts";
 import { evidenceOf } from "../evidence.ts";
 import { wasStoppedBySandbox } from "../outcome.ts";
 import type { DrillResult } from "../result/result.ts";
@@ -18,7 +18,7 @@ export function mayRetry(record: RunRecord, result: DrillResult, ledger: Ledger)
   if (ledger.header.isRecording || entriesOf(ledger, "missing-dependency").length > 0) return false;
 
   // A site is installed once for each command.
-  if (entriesOf(ledger, "install").some(({ failure }) => failure !== undefined)) return false;
+  if (installFailureOf(ledger) !== undefined) return false;
 
   if (record.outcome === "broken") return !wasStoppedBySandbox(evidenceOf(ledger));
   if (needsOtherHost(result)) return false;
