@@ -77,7 +77,8 @@ export async function runSetup(code: Code, cluster: Target["cluster"], run: RunC
   for (const { machine } of cluster.nodes) attribution.use(machine.attributeShellsTo?.("harness"));
 
   try {
-    await runOn(workstation, ["# setup", ...commands].join("\n"), { signal: run.signal, timeoutMs: SETUP_TIMEOUT_MS });
+    const limits = { signal: run.signal, timeoutMs: SETUP_TIMEOUT_MS, isLogin: true };
+    await runOn(workstation, ["# setup", ...commands].join("\n"), limits);
   } catch (cause) {
     run.signal.throwIfAborted();
 
