@@ -89,6 +89,9 @@ const SLOW_TESTS_IN_CI = [
   "harness/sandbox/store/dqlite/dqlite.slow.test.ts",
 ];
 
+/** It takes under three minutes, including the install. */
+const INSTALLER_DRILL = "etcd-own-installer";
+
 const KIND_DRILL = "deckhouse-quota-full";
 /** CI must not pay for a build of Kubernetes. conda-forge has this version, and the nightly run has the default. */
 const KUBERNETES_IN_CI = "1.34";
@@ -255,7 +258,7 @@ function selectedSlices(slices: readonly Slice[], cases: readonly ListedCase[]):
 
 /** The fixed set of drills and slow tests, and a drill on kind if its code has changed. */
 async function slicesForCi(slices: readonly Slice[], cases: readonly ListedCase[]): Promise<readonly Slice[]> {
-  const names = Object.values(STARTER_DRILLS);
+  const names = [...Object.values(STARTER_DRILLS), INSTALLER_DRILL];
 
   const table = readTable();
   const kindRuns = slices.flatMap(({ name, needs }) => (needs === "kind" ? (table.runs.get(name) ?? []) : []));

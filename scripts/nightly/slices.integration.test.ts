@@ -59,6 +59,12 @@ test("gives a case with packages a slice of its own, in the image", () => {
   ]);
 });
 
+test("gives a case with a base image a Docker engine, but runs it directly", () => {
+  const itsSlices = slices.filter(({ rows }) => rows.includes("etcd-own-installer"));
+
+  expect(itsSlices).toMatchObject([{ needs: "docker", jobs: [{ args: ["etcd-own-installer", "--shard", "1/1"] }] }]);
+});
+
 test("runs the cases that a slice's rows name", async () => {
   for (const { jobs, rows } of slices) {
     expect((await Promise.all(jobs.map(casesRunBy))).flat()).toEqual(rows);

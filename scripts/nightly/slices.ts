@@ -10,6 +10,8 @@ export interface ListedCase {
   readonly needs: readonly string[];
   /** The Debian packages that it needs in Drillbook's image. An older release candidate does not list them. */
   readonly packages?: readonly string[];
+  /** The image from which Docker builds its machines. */
+  readonly baseImage?: string | null;
 }
 
 /** One call of `drillbook run`, or of Vitest. */
@@ -63,7 +65,8 @@ export function slicesOf(
 ): Slice[] {
   const needsDocker = ({ needs }: ListedCase): boolean => needs.some((need) => need in DOCKER_ONLY);
   const needsImage = ({ packages = [] }: ListedCase): boolean => packages.length > 0;
-  const plainCases = cases.filter((drill) => !needsDocker(drill) && !needsImage(drill));
+  const hasBaseImage = ({ baseImage }: ListedCase): boolean => typeof baseImage === "string";
+  const plainCases = cases.filter((drill) => !needsDocker(drill) && !needsImage(drill) && !hasBaseImage(drill));
 
   const numbered = Array.from({ length: NUMBERED_SLICES }, (_, index) =>
     shardSlice(plainCases, index + 1, NUMBERED_SLICES),
@@ -73,6 +76,7 @@ export function slicesOf(
     .filter(needsDocker)
     .map(({ drillId, needs }) => caseSlice(drillId, needs.includes("containers") ? "kind" : "docker"));
   const inImage = cases.filter(needsImage).map(({ drillId }) => imageSlice(drillId));
+  const fromBaseImage = cases.filter(hasBaseImage).map(({ drillId }) => baseImageSlice(drillId));
   const tests = Object.entries(TEST_PROJECTS).flatMap(([project, needs]) =>
     testFiles(project).map((file) => {
       const namesImages = needs === "nothing" && IMAGES_LINE.test(readSource(file));
@@ -86,6 +90,7 @@ export function slicesOf(
     ...ALSO_ON_OLDEST_ETCD.map(oldestEtcdSlice),
     ...alsoInDocker,
     ...inImage,
+    ...fromBaseImage,
     ...onlyInDocker,
     ...tests,
   ];
@@ -197,6 +202,11 @@ function oldestEtcdSlice(id: string): Slice {
 
 function imageSlice(id: string): Slice {
   return { name: id, rows: [id], needs: "docker", jobs: [{ kind: "drills", args: [id, "--image", "--shard", "1/1"] }] };
+}
+
+/** Docker only builds the image. The drill itself runs in namespaces. */
+function baseImageSlice(id: string): Slice {
+  return { name: id, rows: [id], needs: "docker", jobs: [{ kind: "drills", args: [id, "--shard", "1/1"] }] };
 }
 
 function testSlice(file: string, needs: Slice["needs"]): Slice {

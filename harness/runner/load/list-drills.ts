@@ -25,6 +25,8 @@ export interface ListedDrill {
   readonly needs: readonly string[];
   /** The Debian packages that it needs in Drillbook's image. */
   readonly packages: readonly string[];
+  /** The image from which Docker builds its machines. */
+  readonly baseImage: string | null;
   readonly loadError: string | null;
   readonly usualDurationMs: number | null;
   readonly runs: number;
@@ -118,6 +120,7 @@ function toListedDrill(drill: DrillSummary, runs: readonly RunRecord[], cwd: str
     runbook: drill.runbook === undefined ? null : relative(cwd, drill.runbook),
     needs: drill.needs ?? [],
     packages: drill.packages ?? [],
+    baseImage: drill.baseImage ?? null,
     loadError: drill.loadError ?? null,
     usualDurationMs: asWrittenMedianMs === null ? null : asWrittenMedianMs + (correctedMedianMs ?? 0),
     runs: asWrittenRuns.length,
