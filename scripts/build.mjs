@@ -32,7 +32,7 @@ const ASSETS = [
   "harness/**/*.{py,sh,pl,css}",
   "harness/analysis/report/html/script.js",
   "scenarios/**/*.{js,md,sh,yaml,yml}",
-  "scenarios/*/*/site/**",
+  "scenarios/*/*/{site,ansible}/**",
   "docs/**/*.{md,json,png,svg,yml}",
   "harness/{platforms,cli/init/templates,sandbox/programs/images,sandbox/programs/pins}/**",
   "scenarios/*/commands/*",
