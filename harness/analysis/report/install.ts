@@ -1,5 +1,5 @@
 /** What a report says about the site's installer. */
-import { formatMs, listOf, unique } from "../../core/index.ts";
+import { formatProbed, listOf, unique } from "../../core/index.ts";
 import { entriesOf, installFailureOf, type EntryOf, type InstallFailure, type Ledger } from "../../ledger/index.ts";
 import type { FailureBlock } from "./blocks.ts";
 import { withErrorLines } from "./frame.ts";
@@ -14,7 +14,7 @@ export function describeInstall(ledger: Ledger): readonly string[] {
 
   const { durationMs, failure, files, image } = install;
   const installers = listOf(unique(files));
-  const duration = formatMs(durationMs);
+  const duration = formatProbed(durationMs);
   const summary =
     failure === undefined
       ? `The machines were built from ${image.name} by ${installers}. That took ${duration}, before the drill.`
