@@ -92,7 +92,7 @@ export function loadInstaller(
   const [problem] = checkOptions(code, "preparation", env);
   if (problem !== undefined) throw badInput(`${place}: install: ${[problem.message, problem.fix].join(" ").trim()}`);
 
-  return bindPart("preparation", code, drill, env);
+  return bindPart("preparation", { ...code, isInstaller: true }, drill, env);
 }
 
 function snippetsOfPart(code: readonly BoundCode[], part: RunbookPart): readonly Snippet[] {

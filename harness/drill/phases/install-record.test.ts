@@ -7,7 +7,14 @@ import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import type { BoundCode } from "../../runbook/index.ts";
 import { INSTALL_LOG_FILE, InstallRecord } from "./install-record.ts";
 
-const CODE = { file: "site.yml", form: "playbook", root: "/nowhere", text: "", timeoutMs: 3_600_000 } as BoundCode;
+const CODE = {
+  file: "site.yml",
+  form: "playbook",
+  root: "/nowhere",
+  text: "",
+  isInstaller: true,
+  timeoutMs: 3_600_000,
+} as BoundCode;
 const SKIPPED_PLAY: LedgerEntry = { kind: "play-skipped", atMs: 0, file: "site.yml", line: 1 };
 
 function taskOn(node: string, fields: Partial<StepEntry> = {}): StepEntry {
@@ -50,6 +57,12 @@ test("says how to raise the time limit after a timeout", () => {
   const { record } = recordOf([taskOn("kv-1", { status: "timed-out", exitCode: null })]);
 
   expect(record.findFailure(false)?.help).toEqual([expect.stringContaining('set "timeout"')]);
+});
+
+test("says to give a missing variable to the installer, and not to the drill", () => {
+  const { record } = recordOf([taskOn("kv-1", { exitCode: 1, outputTail: "'etcd_version' is undefined" })]);
+
+  expect(record.findFailure(false)?.help).toEqual([expect.stringContaining(`the installer's "vars"`)]);
 });
 
 test.for([false, true])("keeps only a failed task's stderr with secrets from outside: %s", (hidesOutput) => {

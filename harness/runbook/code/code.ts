@@ -31,6 +31,13 @@ export interface Code extends CodeCall {
   readonly root: string;
   /** Set if the drill has the user's site. The code then runs at its place among these files. */
   readonly trackedFiles?: TrackedFiles | undefined;
+  /** Set for an entry of the site's `install`. */
+  readonly isInstaller?: true;
+}
+
+/** Names where the code's options are set, as in `the drill's "answers"`. */
+export function optionsOwnerOf({ isInstaller }: Pick<Code, "isInstaller">): string {
+  return isInstaller ? "the installer's" : "the drill's";
 }
 
 /** The form of a runbook. Null for Markdown and its plan. */

@@ -1,4 +1,5 @@
 import { redact, SECRET_MAX_CHARACTERS } from "../../core/index.ts";
+import { optionsOwnerOf, type Code } from "./code.ts";
 import type { Step, StepLog } from "./step-log.ts";
 
 /** How long a prompt may wait. A reply that the drill has is typed long before. */
@@ -9,6 +10,7 @@ const TYPE_AFTER_MS = 100;
 /** Watches a terminal as an operator would, and types the drill's `answers`. A prompt without one stops the runbook. */
 export class ScriptPrompts implements Disposable {
   readonly #answers: Readonly<Record<string, string>>;
+  readonly #owner: string;
   readonly #log: StepLog;
   readonly #type: (text: string) => void;
   readonly #timers = new DisposableStack();
@@ -19,8 +21,9 @@ export class ScriptPrompts implements Disposable {
   #screen = "";
   #unansweredTimer: NodeJS.Timeout | undefined;
 
-  constructor(answers: Readonly<Record<string, string>>, log: StepLog, type: (text: string) => void) {
-    this.#answers = answers;
+  constructor(code: Pick<Code, "answers" | "isInstaller">, log: StepLog, type: (text: string) => void) {
+    this.#answers = code.answers ?? {};
+    this.#owner = optionsOwnerOf(code);
     this.#log = log;
     this.#type = type;
   }
@@ -57,7 +60,7 @@ export class ScriptPrompts implements Disposable {
   #reportUnanswered(step: Step): void {
     const lines = redact(this.#screen).slice(-1000).trim().split("\n");
     const prompt = this.#log.hidesOutput ? "a prompt" : `"${lines.at(-1)}"`;
-    step.hint = `The step waited for a reply to ${prompt}. Add one to the drill's "answers".`;
+    step.hint = `The step waited for a reply to ${prompt}. Add one to ${this.#owner} "answers".`;
     this.#unanswered.abort();
   }
 }

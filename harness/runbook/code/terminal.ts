@@ -155,7 +155,7 @@ export async function runInTerminal(
   }
 
   await using keyboard = await machine.disk.makePipe(`${tempFolder}/keyboard`);
-  using prompts = new ScriptPrompts(code.answers ?? {}, log, (text) => void keyboard.write(text));
+  using prompts = new ScriptPrompts(code, log, (text) => void keyboard.write(text));
   await using gate = await openGate(machine.disk, tempFolder, log);
 
   const onOutput = (chunk: Buffer, stream: Stream = "stdout"): void => {

@@ -1,6 +1,6 @@
 /** Reads a step's output for what its text does not show, such as a name in a variable. No hint changes an outcome. */
 import type { StepEntry } from "../../ledger/index.ts";
-import type { Code } from "../code/code.ts";
+import { optionsOwnerOf, type Code } from "../code/code.ts";
 import { unitDependency, type Dependency } from "./dependency.ts";
 import { findMissingInventoryEntry } from "./inventory-hint.ts";
 
@@ -35,7 +35,7 @@ export function hintForCode(code: Code, output: string): string | undefined {
 
   if (MISSING_VALUES.some((pattern) => pattern.test(output))) {
     const options = code.form === "playbook" ? '"vars"' : '"args" or "env"';
-    return `If the ${code.form} expects that value from its caller, set it in the drill's ${options}.`;
+    return `If the ${code.form} expects that value from its caller, set it in ${optionsOwnerOf(code)} ${options}.`;
   }
   if (MISSING_LIBRARIES.some((pattern) => pattern.test(output))) {
     return "Ansible lacks a library, a collection or a role. Add it to the site's `ansible` or the playbook's folder, or correct its name.";
