@@ -168,8 +168,8 @@ export interface NodeDriver extends MachineDriver {
   /** Powers the machine off immediately and deletes its disk. A replacement can then take its address. */
   deleteMachine(actor: Actor): Promise<void>;
   /**
-   * Replaces a deleted machine with an empty one that has the same name, address and programs. Throws a `harness` error
-   * if the machine is still running.
+   * Replaces a deleted machine with an empty one that has the same name, address and programs. One from a `baseImage`
+   * gets no programs. Throws a `harness` error if the machine is still running.
    */
   installMachine(): Promise<void>;
   /** Powers the machine off, freezes all its processes, or brings it back. Pods do not support this. */

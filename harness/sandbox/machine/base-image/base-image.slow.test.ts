@@ -99,7 +99,7 @@ test("boots a later run from saved disks, and replaces a machine with a blank on
   await using substrate = await openProcessSubstrate({ ...scratch, baseImage, savedDisks });
   // In another order, the machines would get each other's addresses.
   const workstation = await substrate.createWorkstation({ name: "workstation", programs: {} });
-  const node = await substrate.createNode({ name: "n1", programs: {} });
+  const node = await substrate.createNode({ name: "n1", programs: { mine: "/usr/bin/true" } });
   const onNode = shellOf(node, scratch.run);
   const onWorkstation = shellOf(workstation, scratch.run);
 
@@ -117,5 +117,5 @@ test("boots a later run from saved disks, and replaces a machine with a blank on
   await node.deleteMachine("fault");
   await node.installMachine();
 
-  expect(await onWorkstation("ssh n1 'id -u napper 2>/dev/null; type -p yes nap; true'")).toBe("/usr/bin/yes");
+  expect(await onWorkstation("ssh n1 'id -u napper 2>/dev/null; type -p yes nap mine; true'")).toBe("/usr/bin/yes");
 });

@@ -32,8 +32,10 @@ export async function openImageSystem(image: BaseImage, workDir: string, savedFo
   };
 
   const fillDisk = async (machine: NewMachine): Promise<FilledDisk> => {
-    const { disk, folders, isReplacement, key, name, programs } = machine;
+    const { disk, folders, isReplacement, key, name } = machine;
 
+    // A runbook must install etcd on a replacement, as it would on a new server.
+    const programs = isReplacement ? {} : machine.programs;
     const mountPointOf = (folder: string): string => join(LIBRARIES_FOLDER, basename(folder));
     const readOnlyFolders = await linkPrograms(join(folders.programs, "usr/local"), programs, mountPointOf);
     const usrLayers = [folders.programs, imageLayer];
@@ -42,13 +44,13 @@ export async function openImageSystem(image: BaseImage, workDir: string, savedFo
     if (savedDisk === undefined) {
       await copyAllButUsr(image.folder, folders.disk);
       await configureBlankDisk(disk, name, key);
-      return { readOnlyFolders, usrLayers };
+      return { programs, readOnlyFolders, usrLayers };
     }
 
     const savedLayer = join(folders.own, "saved");
     await copyAllButUsr(savedDisk, folders.disk);
     await linkUsr(savedDisk, savedLayer);
-    return { readOnlyFolders, usrLayers: [savedLayer, ...usrLayers] };
+    return { programs, readOnlyFolders, usrLayers: [savedLayer, ...usrLayers] };
   };
 
   return {

@@ -29,5 +29,5 @@ async function fillDisk({ disk, files = [], folders, key, name, programs }: NewM
 
   const readOnlyFolders = await linkPrograms(folders.programs, programs, (folder) => folder);
   await configureHelpers(disk, Object.values(readOnlyFolders));
-  return { readOnlyFolders };
+  return { programs, readOnlyFolders };
 }

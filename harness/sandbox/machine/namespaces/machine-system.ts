@@ -26,7 +26,10 @@ export interface NewMachine extends Pick<MachineOptions, "files" | "name" | "pro
 }
 
 /** What a machine needs to boot from a disk that a `MachineSystem` has filled. */
-export type FilledDisk = Pick<BootOptions, "readOnlyFolders" | "usrLayers">;
+export interface FilledDisk extends Pick<BootOptions, "readOnlyFolders" | "usrLayers"> {
+  /** Those of the machine's programs that it has got. */
+  readonly programs: MachineOptions["programs"];
+}
 
 /** A source of operating systems for a run's machines. */
 export interface MachineSystem {

@@ -95,7 +95,7 @@ export class ManagedMachine implements AsyncDisposable {
   #running: RunningMachine | undefined;
   #ownReboot: Promise<void> | undefined;
   #smallDisk: MountedDisk | undefined;
-  #filledDisk: FilledDisk = { readOnlyFolders: {} };
+  #filledDisk: FilledDisk = { programs: {}, readOnlyFolders: {} };
   #usrLayers: readonly Disk[] = [];
   #servicesAtPowerCut: readonly string[] = [];
   #isClosed = false;
@@ -156,7 +156,7 @@ export class ManagedMachine implements AsyncDisposable {
 
     // Only a fault replaces a machine. A saved disk starts its own services, and no runbook has caused that.
     await this.#bootForLogin(isReplacement ? "fault" : "harness", isSaved ? ["multi-user.target"] : []);
-    await copyMissingPrograms(this.#disk, this.#options.programs);
+    await copyMissingPrograms(this.#disk, this.#filledDisk.programs);
     if (downloads !== undefined && !isSaved) await trustDownloadProxy(this.#disk, downloads);
   }
 
