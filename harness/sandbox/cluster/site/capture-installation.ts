@@ -94,6 +94,7 @@ function platformOn(site: Site, provisional: Platform): Platform {
       "a drill does not support the cluster that the installer has built.",
       `  ${error.message}`,
       "Change it through the installer's variables, or in a further script under `install`.",
+      "If that host is not meant to be a member, mark it with `spare: true`.",
     ]);
   }
 }

@@ -29,7 +29,7 @@ test.for([
   [{ alarms: ["NOSPACE"] }, "reports NOSPACE"],
   [{ clusterId: "2" }, expect.stringContaining("is in another cluster than a")],
   [{ members: [listed("a"), listed("b", true)] }, "is still a learner"],
-  [{ members: [listed("a"), listed("b"), listed("c")] }, expect.stringContaining("the member at https://c:2380")],
+  [{ members: [listed("a"), listed("b"), listed("c")] }, expect.stringContaining("a member at https://c:2380")],
 ] as [Partial<MemberStatus>, unknown][])("describes a member with %o", ([fields, problem]) => {
   const status = statusOf("b", fields);
 

@@ -96,7 +96,9 @@ export function healthProblemOf(status: MemberStatus, statuses: readonly MemberS
   if (statuses.some((other) => !other.answered)) return undefined;
 
   const stranger = members?.find((member) => statuses.every((other) => other.memberId !== member.memberId));
-  return stranger && `lists the member at ${stranger.peerUrls.join(", ")}, which runs on none of the site's hosts`;
+  if (stranger === undefined) return undefined;
+
+  return `lists a member at ${stranger.peerUrls.join(", ")}, but its host runs no etcd, is not in the site, or is a spare`;
 }
 
 /** Undefined if any member answers the read. */
