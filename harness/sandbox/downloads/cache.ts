@@ -73,6 +73,7 @@ export class DownloadCache {
   }
 }
 
-function keyOf({ accept, method, url }: DownloadRequest): string {
+/** A request without `Accept` takes any format, as one from curl does. */
+function keyOf({ accept = "*/*", method, url }: DownloadRequest): string {
   return JSON.stringify([method, url.origin, url.pathname, url.search, accept]);
 }
