@@ -16,6 +16,7 @@ const MAX_FILE_BYTES = 64_000;
 const SECRET_PROMPT = /pass|secret|token|key|\bpin\b/i;
 /** Code that hides what is typed. Ansible does so by default. */
 const HIDDEN_INPUT = /\bread\b[^\n;]* -\w*s|vars_prompt:/;
+const READ_WITH_PROMPT = /\bread\b[^\n;]* -\w*p/;
 
 /** Adds the secrets of the runbook's text, its plan, its options and the files beside its code. */
 export function addSecretsOf(runbook: Runbook, secrets: KnownSecrets): void {
@@ -42,8 +43,16 @@ export function addSecretsOfCode(code: Code, secrets: KnownSecrets): void {
   addArguments(code.args ?? [], secrets);
 
   for (const [prompt, reply] of Object.entries(code.answers ?? {})) {
-    if (SECRET_PROMPT.test(prompt) || HIDDEN_INPUT.test(code.text)) secrets.addVariables({ SECRET: reply });
+    if (SECRET_PROMPT.test(prompt) || mayHideReply(code, prompt)) secrets.addVariables({ SECRET: reply });
   }
+}
+
+/** If no `read` command shows this prompt itself, any hidden input in the code may be the reply to it. */
+function mayHideReply({ text }: Code, prompt: string): boolean {
+  const ownReads = text.split("\n").filter((line) => line.includes(prompt) && READ_WITH_PROMPT.test(line));
+  if (ownReads.length === 0) return HIDDEN_INPUT.test(text);
+
+  return ownReads.some((line) => HIDDEN_INPUT.test(line));
 }
 
 /** @throws DrillError `usage` if one of the plan's `secrets` is not set, or cannot be inserted and redacted safely. */
