@@ -9,6 +9,7 @@ test.for([
   ["SETTINGS=/srv/a /opt/tool", ["/opt/tool", "/srv/a"]],
   ["cp /srv/a /srv/b", ["/srv/a"]],
   ["rm -f /srv/a", []],
+  ["curl --cacert /srv/ca.pem -o /tmp/a https://n2/a", ["/srv/ca.pem"]],
   ["ssh -i /root/deploy ops@n2 cat /srv/a", ["ops", "/root/deploy", "n2:/srv/a"]],
   ['cat "$folder/a"', []],
   ["etcdctl get /registry/pods", []],

@@ -19,7 +19,7 @@ const ABSOLUTE_PATH = /(?<=^|^[\w-]+=)\/[\w./@+-]+$/;
 
 /** The paths that these programs are given need not exist, or may be patterns, URLs or keys in etcd. */
 const READS_NO_OPERAND = new Set(
-  "rm rmdir mkdir touch tee echo printf test [ awk grep sed etcdctl etcdutl kubectl".split(" "),
+  "rm rmdir mkdir touch tee echo printf test [ awk grep sed etcdctl etcdutl kubectl curl wget".split(" "),
 );
 
 /** Lists the absolute paths that the commands spell out, so that the machines can be asked before the fault. */
