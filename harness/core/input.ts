@@ -52,5 +52,8 @@ function describeZodIssue(issue: z.core.$ZodRawIssue): string | undefined {
   if (issue.code === "invalid_value" && typeof issue.input === "string") {
     return unknownName("value", issue.input, issue.values.map(String));
   }
+  if (issue.code === "invalid_type" && issue.expected === "array" && typeof issue.input === "string") {
+    return "expected a list. Put the value in brackets, also if it is the only one.";
+  }
   return issue.code === "invalid_union" ? issue.errors[0]?.[0]?.message : undefined;
 }

@@ -22,12 +22,16 @@ function taskOn(node: string, fields: Partial<StepEntry> = {}): StepEntry {
   return { ...task, command: "service: name=etcd", outputFile: null, outputTail: "", ...fields } as StepEntry;
 }
 
-function recordOf(entries: readonly LedgerEntry[], hidesOutput = false): { record: InstallRecord; log: string } {
+function recordOf(
+  entries: readonly LedgerEntry[],
+  hidesOutput = false,
+  code = CODE,
+): { record: InstallRecord; log: string } {
   const evidenceDir = writeFiles({ "output.txt": "the password is in base64: c2VjcmV0\n" });
   const run = { evidenceDir, hidesOutput } as RunContext;
   const ledger = { record: () => {}, flush: () => {} };
 
-  const record = new InstallRecord(CODE, { run, ledger, outputFolder: evidenceDir });
+  const record = new InstallRecord(code, { run, ledger, outputFolder: evidenceDir });
   for (const entry of entries) record.record(entry);
   return { record, log: readFileSync(join(evidenceDir, INSTALL_LOG_FILE), "utf8") };
 }
@@ -41,6 +45,12 @@ test.for([
   const failure = recordOf(entries).record.findFailure(true);
 
   expect(failure?.message).toBe(hasFailed ? "the installer site.yml matched no host" : undefined);
+});
+
+test("accepts a playbook whose tags select only its play for localhost", () => {
+  const { record } = recordOf([taskOn("workstation"), SKIPPED_PLAY], false, { ...CODE, tags: ["ca"] });
+
+  expect(record.findFailure(true)).toBeUndefined();
 });
 
 test("names the task that has stopped the playbook, and not one whose failure it ignored", () => {

@@ -65,6 +65,9 @@ export class InstallRecord implements Recorder {
     const hasReachedHost = this.steps.some(({ node }) => node !== WORKSTATION_ROLE);
     if (hasReachedHost || this.skippedPlays.length === 0) return undefined;
 
+    // Tags may select only a play for localhost, such as the one that creates a CA.
+    if (this.#code.tags !== undefined && this.steps.length > 0) return undefined;
+
     const help = [
       "Check that the inventory has the groups that the plays name, and that the site's hosts are in them.",
     ];

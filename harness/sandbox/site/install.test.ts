@@ -71,6 +71,7 @@ test("gives vars the types that Ansible would read", () => {
 test.for([
   [`hosts:\n  kv-1: { address: 192.0.2.21 }\n${INSTALL}`, "site.yaml:3: install: needs the image of your servers"],
   ["hosts:\n  kv-1:\ndownloads: [github.com]\n", "site.yaml:3: downloads: needs the image of your servers"],
+  ["hosts:\n  kv-1:\ndownloads: github.com\n", "site.yaml:3: downloads: expected a list."],
   [`baseImage: debian:13\n${INSTALL}`, "site.yaml:2: install: needs machines"],
   [`${MACHINES}  kv-2:\n${INSTALL}`, "site.yaml:4: hosts.kv-2: needs an address"],
   [`${MACHINES}install: ../install.sh\n`, "site.yaml:4: install: expected either a playbook or a script"],
