@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { writeFiles } from "../../../fixtures/sites/write-files.ts";
 import type { RunContext } from "../../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
-import type { BoundCode } from "../../runbook/index.ts";
+import { playbook, type BoundCode } from "../../runbook/index.ts";
 import { INSTALL_LOG_FILE, InstallRecord } from "./install-record.ts";
 
 const CODE = {
@@ -48,7 +48,8 @@ test.for([
 });
 
 test("accepts a playbook whose tags select only its play for localhost", () => {
-  const { record } = recordOf([taskOn("workstation"), SKIPPED_PLAY], false, { ...CODE, tags: ["ca"] });
+  const code = { ...CODE, ...playbook("site.yml", { tags: ["ca"] }) };
+  const { record } = recordOf([taskOn("workstation"), SKIPPED_PLAY], false, code);
 
   expect(record.findFailure(true)).toBeUndefined();
 });

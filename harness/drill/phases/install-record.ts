@@ -66,7 +66,8 @@ export class InstallRecord implements Recorder {
     if (hasReachedHost || this.skippedPlays.length === 0) return undefined;
 
     // Tags may select only a play for localhost, such as the one that creates a CA.
-    if (this.#code.tags !== undefined && this.steps.length > 0) return undefined;
+    const hasTags = this.#code.args?.some((arg) => /^(?:--tags|-t)\b/.test(arg)) === true;
+    if (hasTags && this.steps.length > 0) return undefined;
 
     const help = [
       "Check that the inventory has the groups that the plays name, and that the site's hosts are in them.",
