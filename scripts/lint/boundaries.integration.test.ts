@@ -34,13 +34,14 @@ const FOLDERS = [
   ...["cli", "cli/init", "cli/read"],
   ...["runner", "runner/in-container", "runner/terminal"],
   ...["phases", "fault", "workload", "observe", "debug"].map((name) => `drill/${name}`),
-  ...["machine", "cluster", "store", "site", "programs", "data-files"].map((name) => `sandbox/${name}`),
+  ...["machine", "cluster", "store", "site", "programs", "data-files", "downloads"].map((name) => `sandbox/${name}`),
   ...["changes", "measure", "explain", "judge", "report", "statistics", ...SUMMARIES].map((name) => `analysis/${name}`),
 ];
 
 /** The folders that are in neither chain, and import only these. */
 const ONLY_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   "data-files": ["core", "programs", "machine"],
+  downloads: ["core", "programs", "machine", "store"],
   debug: ["core", "ledger", "machine", "cluster", "runbook", "phases"],
   "in-container": ["core", "ledger", "programs", "machine", "data-files", "debug", "runner"],
   ...Object.fromEntries(SUMMARIES.map((name) => [name, ["core", "ledger", "judge", "report", "statistics"]])),
@@ -55,6 +56,7 @@ function isAllowed(from: string, to: string): boolean {
   const listed = ONLY_IMPORTS[from];
   if (listed !== undefined) return listed.includes(to);
 
+  if (to === "downloads") return from === "runner";
   if (to === "site") return ["cluster", "runbook", "observe", "phases", "runner", "read", "init"].includes(from);
   if (from === "read") return [...BELOW_READ_AND_INIT, "ledger", "programs", "store", "measure"].includes(to);
   if (from === "init") return [...BELOW_READ_AND_INIT, "fault", "read"].includes(to);

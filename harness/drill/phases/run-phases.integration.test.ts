@@ -17,8 +17,8 @@ import { settingsOf } from "./settings.ts";
 const RUNBOOK =
   "# Runbook\n\n```sh name=save on=workstation before=true\ntrue\n```\n\n```sh name=recover on=survivor\nrecover\n```\n";
 
-/** The simulated members run as containers, beside which Drillbook starts no new member. */
-const PHASES_IN_MEMORY = PHASES.filter((phase) => phase !== "new-member");
+/** The install has a worker of its own. The simulated members run as containers, beside which no new member starts. */
+const PHASES_IN_MEMORY = PHASES.filter((phase) => phase !== "install" && phase !== "new-member");
 
 let evidenceDir: string;
 beforeEach(async () => {
