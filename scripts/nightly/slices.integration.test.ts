@@ -6,11 +6,12 @@ import { isInShard } from "../../harness/ledger/index.ts";
 import { imageNamesOf, rowsOfNight, slicesFor, slicesOf, type Job } from "./slices.ts";
 
 const drills = await readScenarios(listScenariosIn());
-const cases = drills.map(({ id, needs = [], packages = [], system = "" }) => ({
+const cases = drills.map(({ baseImage = null, id, needs = [], packages = [], system = "" }) => ({
   drillId: id,
   needs,
   packages,
   system,
+  baseImage,
 }));
 const slices = slicesOf(cases, (project) => [`one.${project}.test.ts`]);
 
@@ -44,7 +45,7 @@ test("puts each case into exactly one slice", () => {
 test("puts every case that needs no Docker into a numbered slice", () => {
   const rows = new Set(slices.filter(({ name }) => /^([1-9]|10)$/.test(name)).flatMap((slice) => slice.rows));
   const others = cases
-    .filter(({ drillId, packages }) => !rows.has(drillId) && packages.length === 0)
+    .filter(({ baseImage, drillId, packages }) => !rows.has(drillId) && baseImage === null && packages.length === 0)
     .map(({ drillId }) => /^etcd-bad-network|^\w+/.exec(drillId)?.[0]);
   expect([...new Set(others)]).toEqual(["deckhouse", "druid", "etcd-bad-network", "hypershift", "kubeadm", "rke"]);
 });
