@@ -15,10 +15,10 @@ import { refuseLocalAddresses, refuseSiteAddresses } from "./destinations.ts";
 import { DownloadProxy } from "./index.ts";
 
 /** Of the hosts that speak HTTP, only Debian's come from a mirror. */
-const FILE = "http://apt.example.test/file";
+const FILE = "http://example.debian.org/file";
 const RULES: DownloadRules = {
   downloads: ["localhost", "*.example.test"],
-  repositories: ["http://apt.example.test/debian"],
+  repositories: ["http://example.debian.org/debian"],
   siteNames: ["kv-1", "store.example.test"],
   siteAddresses: ["192.0.2.21"],
 };
@@ -91,7 +91,7 @@ test("fetches a file once, and records each download without its query", async (
   expect(await download(`${FILE}?signature=1`)).toMatchObject({ statusCode: 200, content: "content" });
   expect(await download(`${FILE}?signature=1`)).toMatchObject({ statusCode: 200, content: "content" });
 
-  expect(server.requests.map(({ url }) => url)).toEqual(["/apt.example.test/file?signature=1"]);
+  expect(server.requests.map(({ url }) => url)).toEqual(["/example.debian.org/file?signature=1"]);
   expect(entries).toMatchObject([
     { kind: "download", method: "GET", url: FILE, status: 200, bytes: 7, isCached: false },
     { kind: "download", url: FILE, isCached: true },
@@ -136,7 +136,7 @@ test.for(["POST", "PUT", "DELETE", "PATCH", "OPTIONS"])("refuses the method %s",
 test("passes on no credentials, cookies, other headers or body of a machine", async () => {
   const { download, server } = await setUp();
   const credentials = { authorization: "Bearer a", cookie: "b", "x-vault-token": "c", "proxy-authorization": "d" };
-  const headers = { ...credentials, host: "me:e@apt.example.test", "content-length": "4" };
+  const headers = { ...credentials, host: "me:e@example.debian.org", "content-length": "4" };
 
   const response = await download(FILE, { headers, body: "body" });
 
@@ -250,7 +250,7 @@ test.for([503, 407, 401])("records the host as unreachable if the mirror answers
   const { refusalOf } = await setUp();
 
   expect(await refusalOf(`${FILE}?status=${status}`)).toMatchObject({
-    destination: "apt.example.test",
+    destination: "example.debian.org",
     download: { reason: "unreachable", detail: expect.stringContaining(`HTTP ${status}`) },
   });
 });
