@@ -24,7 +24,13 @@ async function bootMachine(context: TestContext): Promise<Pick<Machine, "run">> 
   const substrate = cleanup.use(await openProcessSubstrate({ run, recorder: { record: () => {}, flush: () => {} } }));
 
   const driver = await substrate.createWorkstation({ name: "workstation", programs });
-  return { run: async (command) => runOn(driver, command, { signal, timeoutMs: 30_000 }) };
+  const machine: Pick<Machine, "run"> = {
+    run: async (command) => runOn(driver, command, { signal, timeoutMs: 30_000 }),
+  };
+
+  // systemd-tmpfiles empties /tmp during the boot, which would take a test's files along.
+  await machine.run("systemctl start multi-user.target");
+  return machine;
 }
 
 test("finds who can read keys and data, through groups, folders and archives", async (context) => {
