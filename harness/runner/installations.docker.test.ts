@@ -137,6 +137,7 @@ test.for(["SIGINT", "SIGKILL"] as const)(
   "keeps no copy after %s during the install",
   OPTIONS,
   async (signal, context) => {
+    // The installer must still be running when the signal arrives.
     const site = installedSiteFiles({ firstLines: ["sleep 600"] });
     await using command = await startDrills(context, site, { start: ["ssh kv-1 systemctl start etcd"] });
     await command.waitForOutput("Running the site's installer");
