@@ -15,6 +15,7 @@ export type { LocatedEntry } from "./plan/locate-entries.ts";
 export { buildPlan, SAME_SHELL, type Plan } from "./plan/plan.ts";
 export { ask, locationIn, type Question } from "./plan/question.ts";
 export { resolvePlan } from "./plan/resolve.ts";
+export { sectionCoverage, type SectionCoverage } from "./plan/section-coverage.ts";
 export type { PlannedCommand } from "./plan/planned-command.ts";
 export { ignoredLinesOf, unskippedBlocks, type RunbookText } from "./plan/skipped-text.ts";
 export { withScriptInlined } from "./plan/step-script.ts";

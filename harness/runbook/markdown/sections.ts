@@ -27,6 +27,18 @@ export function sectionsOf(blocks: readonly Block[]): readonly Section[] {
   });
 }
 
+/** Gives each block to the innermost section that holds it. The text above the first heading is the section `top`. */
+export function groupBySection(blocks: readonly Block[]): ReadonlyMap<Section, readonly Block[]> {
+  const sections = sectionsOf(blocks);
+  const sectionByLine = new Map(sections.map((section) => [section.line, section]));
+  let current: Section = { anchor: "top", headings: [], line: 1, endLine: sections[0]?.line ?? Infinity };
+
+  return Map.groupBy(blocks, ({ line }) => {
+    current = sectionByLine.get(line) ?? current;
+    return current;
+  });
+}
+
 export function anchorOf(heading: string): string {
   return heading
     .toLowerCase()
