@@ -467,9 +467,6 @@ export const HEADER = z.strictObject({
 });
 export type LedgerHeader = Infer<typeof HEADER>;
 
-/** Matches a runbook's YAML front matter. Group 1 is the content. */
-export const FRONT_MATTER: RegExp = /^\ufeff?---[ \t]*\r?\n([^]*?\n)??---[ \t]*(?:\r?\n|$)/;
-
 /** Shard number `index` (1-based) out of `of` shards. */
 export interface Shard {
   readonly index: number;

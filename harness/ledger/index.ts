@@ -15,6 +15,7 @@ export { compressLedger, ledgerDigest, resolveLedgerFile } from "./lines.ts";
 export { LOG_LEVELS, type LogLevel } from "./log-entries.ts";
 export type { DataDirectory, KeyComparison, TlsFile } from "./member-entries.ts";
 export { areSettingsKnown, effectiveSettings, parseConfigFile } from "./settings.ts";
+export { frontMatterOf, withoutFrontMatter } from "./front-matter.ts";
 export * from "./header.ts";
 export { HOST_RESOURCES } from "./refusal-entries.ts";
 export { entriesOf, installFailureOf, readLedger, type Ledger } from "./reader.ts";

@@ -137,8 +137,7 @@ function commentsOf(block: Block, plannedCommands: readonly PlannedCommand[]): r
   if (block.kind !== "code") return [];
 
   const blockLines = block.text.split("\n");
-  const hasFence = block.info !== undefined || block.tab !== null;
-  const firstLine = hasFence ? block.line + 1 : block.line;
+  const firstLine = block.textLine ?? block.line;
 
   const running = block.commands.filter(({ line }) =>
     plannedCommands.some((planned) => planned.line === line && planned.isOwnText),

@@ -79,3 +79,10 @@ const QUOTED_OR_COMMENT = new RegExp(String.raw`(${QUOTED})|(?<!\S)#(?!!).*`, "g
 export function withoutComments(text: string): string {
   return text.replaceAll(QUOTED_OR_COMMENT, "$1");
 }
+
+/** Removes the indentation that all lines have in common. */
+export function dedent(lines: readonly string[]): readonly string[] {
+  const indents = lines.filter((line) => line.trim() !== "").map((line) => line.search(/[^ \t]/));
+  const margin = indents.reduce((smallest, indent) => Math.min(smallest, indent), Infinity);
+  return lines.map((line) => line.slice(margin));
+}

@@ -1,5 +1,6 @@
 /** The paragraphs and code blocks of a runbook, and how a plan quotes them. */
 import type { BlockContent } from "../commands/split.ts";
+import { CODE_DIRECTIVE } from "./dialects.ts";
 
 /** A paragraph or a code block. */
 export interface Block extends BlockContent {
@@ -11,12 +12,28 @@ export interface Block extends BlockContent {
   /** The number of the first line, from 1. For a code block, that is the line of its opening fence. */
   readonly line: number;
   readonly text: string;
+  /** For a code block, the line on which its text begins. */
+  readonly textLine?: number;
   /** The headings and tab titles above the block, outermost first. */
   readonly headings: readonly string[];
   readonly tab: string | null;
   /** The list items that contain the block, outermost first. */
   readonly items: readonly string[];
-  /** Set only if the block has no closing fence: the line number of the next fence, or of the file's last line. */
+  /** Set only if the block is not closed: the line of the next opening fence, or its own last line. */
+  readonly unclosedAt?: number;
+}
+
+/** A code block as the parser gives it. Lines count from 1. */
+export interface ParsedCode {
+  readonly form: "fenced" | "indented" | "html";
+  readonly line: number;
+  readonly lastLine: number;
+  readonly text: string;
+  /** The line on which `text` begins. */
+  readonly textLine: number;
+  /** What follows the opening fence. */
+  readonly info?: string;
+  /** Set if the block is not closed: the line of the fence that was meant to open the next block, or its last line. */
   readonly unclosedAt?: number;
 }
 
@@ -25,7 +42,7 @@ export const BULLET: RegExp = /^(?:[-+*]|\d+[.)]|[a-z][.)])\s+/;
 
 /** The language that follows an opening fence, or its MyST directive. Empty if there is none. */
 export function languageOf(info: string): string {
-  return /[\w-]+/.exec(info.replace(/^\{[\w-]+\}/, ""))?.[0] ?? "";
+  return /[\w-]+/.exec(info.replace(CODE_DIRECTIVE, ""))?.[0] ?? "";
 }
 
 const OUTPUT_LANGUAGES = new Set(["", ..."text txt plain plaintext console output log json".split(" ")]);

@@ -10,7 +10,7 @@ import { fromMarkdown } from "mdast-util-from-markdown";
 import { type State, toHast } from "mdast-util-to-hast";
 import { unique } from "../../../core/index.ts";
 import { changesByStep } from "../../judge/index.ts";
-import { FRONT_MATTER, isAddedByPlan, type Ledger, type StepEntry } from "../../../ledger/index.ts";
+import { isAddedByPlan, withoutFrontMatter, type Ledger, type StepEntry } from "../../../ledger/index.ts";
 import { commandsOf, exceptionsOf } from "../commands.ts";
 import { formatSecondsOr } from "../format.ts";
 import { stepDurationMs } from "../steps.ts";
@@ -100,9 +100,7 @@ function renderStepResult(ledger: Ledger, step: StepEntry): Element {
 /** Converts the runbook to HTML elements, and calls `renderCode` to render each code block. */
 function renderMarkdown(markdown: string, renderCode: (code: Code) => Element): readonly ElementContent[] {
   const blocks = new Map<number, Code>();
-  // Blank out the front matter, which would render as a heading. Keep its newlines to preserve line numbers.
-  const text = markdown.replace(FRONT_MATTER, (frontMatter) => frontMatter.replaceAll(/.+/g, ""));
-  const tree = toHast(fromMarkdown(text), {
+  const tree = toHast(fromMarkdown(withoutFrontMatter(markdown)), {
     handlers: {
       html: (_: State, node: Html) => h("code", node.value),
       image: (_: State, node: Image) => h("em", `[picture: ${node.alt ?? node.url}]`),
