@@ -27,7 +27,7 @@ beforeEach(async () => {
 });
 
 test.for([
-  { from: "Owner: SRE", to: "Owner: DBA", steps: STEPS, printed: "Confirmed: r.md:2: Owner: DBA" },
+  { from: "the ticket.", to: "the ticket now.", steps: STEPS, printed: "Confirmed: r.md:8: Close the ticket now." },
   { from: "## Rollback", to: "## Going back", steps: STEPS, printed: '"Going back" stays skipped' },
   { from: "Close the ticket.", to: "Tell the team.", steps: [RESTORE], printed: "Tell the team." },
 ])("needs only --accept after $from has become $to", async ({ from, printed, steps, to }) => {
@@ -36,6 +36,12 @@ test.for([
   expect(await drillbook("read", "r.md", "--accept")).toBe(0);
   expect(terminal().out()).toContain(printed);
   expect(currentPlan().steps).toEqual(steps);
+});
+
+test("needs no confirmation after the page's introduction has changed", async () => {
+  writeFileSync(at("r.md"), RUNBOOK.replace("Owner: SRE", "Owner: DBA"));
+
+  expect(await drillbook("read", "r.md")).toBe(0);
 });
 
 test("asks for the machines again after their section has got another heading", async () => {

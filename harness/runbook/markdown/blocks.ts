@@ -82,21 +82,3 @@ export function hasQuote(text: string, quote: string): boolean {
 export function headingOf({ headings, tab }: Block): string | undefined {
   return headings.at(tab === null ? -1 : -2);
 }
-
-/** The name of the block's section: its heading, or `Heading > Tab`. */
-export function sectionOf({ headings, tab }: Block): string {
-  return headings.slice(tab === null ? -1 : -2).join(" > ") || "(top)";
-}
-
-/** Whether the block is in the section `Heading` or `Heading > Heading`, or in one below it. */
-export function isUnder(path: string, { headings }: Block): boolean {
-  const normalize = (heading: string): string =>
-    stripMarkup(heading)
-      .replace(/^[\d.]+ /, "")
-      .replace(/ ?[:：]$/, "")
-      .toLowerCase();
-
-  const titles = headings.length === 0 ? ["(top)"] : headings.flatMap((heading) => heading.split(" > "));
-  const parts = new Set(titles.map(normalize));
-  return path.split(" > ").every((part) => parts.has(normalize(part)));
-}

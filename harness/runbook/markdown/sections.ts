@@ -1,4 +1,5 @@
 /** The sections of a page, as a link such as `restore.md#quorum-loss` names them. */
+import { memoize } from "../../core/index.ts";
 import type { Block } from "./blocks.ts";
 
 /** A heading with all that is below it. */
@@ -12,7 +13,10 @@ export interface Section {
   readonly endLine: number;
 }
 
-export function sectionsOf(blocks: readonly Block[]): readonly Section[] {
+/** Lists the sections in the page's order, each before those below it. */
+export const sectionsOf: (blocks: readonly Block[]) => readonly Section[] = memoize(listSections);
+
+function listSections(blocks: readonly Block[]): readonly Section[] {
   const starts = blocks.filter(({ isHeading, tab }) => isHeading === true && tab === null);
   const countByAnchor = new Map<string, number>();
 

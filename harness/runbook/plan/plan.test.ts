@@ -224,7 +224,7 @@ test("notices a removed prose step, new front matter and a duplicate of a skippe
   const source = accepted(sourceOf(text, entries));
   const withoutWait = { ...source, plan: { ...source.plan, steps: source.plan.steps?.slice(0, 1) } };
   expect(resolvePlan(withoutWait, ENV).unreviewed).toMatchObject([{ text: "Wait." }]);
-  expect(questionsOf({ ...source, text: `---\nfirst: rm b\n---\n${text}` })).toContain("is new");
+  expect(questionsOf({ ...CONFIRMED, text: `---\nfirst: rm b\n---\n${TEXT}` })).toContain("is new");
   expect(questionsOf({ ...source, text: `${text}# B${sh("rm b")}` })).toContain("matches the headings on lines");
 });
 

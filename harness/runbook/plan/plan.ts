@@ -11,7 +11,7 @@ import { ask, locationIn, type Question } from "./question.ts";
 import { review, type Review } from "./review.ts";
 import type { PlannedCommand, WrittenText } from "./planned-command.ts";
 import { shortQuote } from "./quotes.ts";
-import { checkSkippedSections, unskippedBlocks } from "./skipped-text.ts";
+import { checkShiftedAnchors, checkSkippedSections, unskippedBlocks } from "./skipped-text.ts";
 
 /** What a drill will do with a runbook, and what the user must still answer or confirm. */
 export interface Plan extends Review {
@@ -52,11 +52,11 @@ export function buildPlan(source: RunbookSource): BuiltPlan {
   }
   checkBlocks(placed, context);
 
-  const { digests, questions, unreviewed } = review(blocks, context.plannedCommands, source);
+  const { questions, ...reviewed } = review(blocks, context.plannedCommands, source);
+  const shiftedAnchors = checkShiftedAnchors(source, reviewed.newSections, context.plannedCommands);
   return {
-    questions: [...context.questions, ...questions],
-    digests,
-    unreviewed,
+    ...reviewed,
+    questions: [...context.questions, ...shiftedAnchors, ...questions],
     entries,
     plannedCommands: context.plannedCommands,
   };

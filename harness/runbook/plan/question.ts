@@ -60,6 +60,13 @@ const WORDINGS = {
     ({ name, lines }) => `"${name}" matches the headings on lines ${lines.join(", ")}.`,
     ({ known }) => `Name each section that you skip by its anchor: ${known.join(", ")}.`,
   ),
+  "shifted-anchor": about<Name & { line: number; otherLine: number; otherName: string }>(
+    "answer",
+    ({ line, name, otherLine }) =>
+      `One of the sections on lines ${line} and ${otherLine} is new, and "${name}" now skips the first. Which is part of this recovery?`,
+    ({ otherName }) =>
+      `For the first, change the name to "${otherName}". For the second, add its entries. For neither, also skip "${otherName}".`,
+  ),
   "unknown-block": about<Quote & Lines>(
     "mistake",
     ({ quote }) => `No code block contains "${quote}", unless it is in a skipped section.`,

@@ -1,10 +1,14 @@
 /** Notices changes in what a plan does not run: prose, comments, sample output, and replaced or skipped commands. */
 import { hash } from "node:crypto";
 import { diff } from "node:util";
-import { BULLET, sectionOf, type Block } from "../markdown/blocks.ts";
+import { BULLET, type Block } from "../markdown/blocks.ts";
+import { blocksOf } from "../markdown/markdown.ts";
+import { groupBySection, type Section } from "../markdown/sections.ts";
+import { introductionLinesOf } from "./introductions.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import { ask, locationIn, type Question } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
+import { TOP_NAME } from "./section-names.ts";
 
 /** Text that nobody has confirmed. */
 export interface Unreviewed {
@@ -17,6 +21,26 @@ export interface Review {
   readonly digests: Readonly<Record<string, string>>;
   /** For a plan without `reviewed`, the first item stands for the plan itself. */
   readonly unreviewed: readonly Unreviewed[];
+  readonly newSections: readonly NewSection[];
+}
+
+/** A section whose heading was not there when the plan was confirmed. */
+interface NewSection extends Section {
+  /** Whether its text was confirmed under a heading that is gone. */
+  readonly isRenamed: boolean;
+}
+
+/** The planned commands by the first line of their block or paragraph. */
+type CommandsByBlock = ReadonlyMap<number, readonly PlannedCommand[]>;
+
+/** How the text of one section, or of one of its tabs, differs from what was confirmed. */
+interface Change {
+  readonly section: Section;
+  /** Its key under `reviewed`. */
+  readonly label: string;
+  readonly items: readonly Item[];
+  readonly added: readonly Item[];
+  readonly removedCount: number;
 }
 
 interface Item extends Unreviewed {
@@ -46,41 +70,94 @@ export function review(
   source: RunbookSource,
 ): Review & { readonly questions: readonly Question[] } {
   const { reviewed } = source.plan;
-  const sections = Map.groupBy(
-    blocks.flatMap((block) => itemsOf(block, plannedCommands)),
-    ({ block }) => sectionOf(block),
+  const known = new Map(Object.entries(reviewed ?? {}).map(([label, digests]) => [label, digests.split(" ")]));
+  const commands = Map.groupBy(plannedCommands, ({ block }) => block);
+  const allItems = blocks.flatMap((block) => itemsOf(block, commands));
+  const itemsByLabel = Map.groupBy(allItems, ({ block }) => labelOf(block));
+
+  const page = blocksOf(source.text, source.file);
+  const introductionLines = introductionLinesOf(page, blocks, plannedCommands);
+  const changes = changesOf(itemsByLabel, known, page).map((change) =>
+    reviewed !== undefined && introductionLines.has(change.section.line) ? withoutProse(change, known) : change,
   );
-  const known = new Map(Object.entries(reviewed ?? {}));
-  const questions: Question[] = [];
-  const unreviewed: Unreviewed[] = [];
 
-  for (const [section, items] of sections) {
-    const line = items[0]?.line ?? 1;
-    if (reviewed !== undefined && !known.has(section)) {
-      questions.push(ask("new-section", locationIn(source, line), { name: section }));
-    }
+  const leadIns = new Set(blocks.filter((_, index) => blocks[index + 1]?.kind === "code"));
+  const needsReview = ({ block }: Item): boolean =>
+    (reviewed !== undefined || isProseOnly(block, leadIns, commands)) && !isNavigationOrImage(block);
+  const unreviewed = changes.flatMap((change) => [...change.added.filter(needsReview), ...removalOf(change)]);
 
-    const { added, removedCount } = compare(known.get(section)?.split(" ") ?? [], items);
-    for (const item of added) {
-      if (item.digest.startsWith(OUTPUT_MARK)) {
-        questions.push(ask("new-output", locationIn(source, item.line), { output: item.text }));
-      }
-      const needsReview = reviewed !== undefined || isProseOnly(item, blocks, plannedCommands);
-      if (needsReview && !isNavigationOrImage(item.block)) unreviewed.push(item);
-    }
-    if (removedCount > added.length) unreviewed.push({ line, text: `Text was removed from "${section}".` });
-  }
-
-  for (const section of known.keys().filter((name) => !sections.has(name))) {
-    unreviewed.push({ line: 1, text: `The section "${section}" is gone or skipped.` });
-  }
+  const gone = [...known].filter(([label]) => !itemsByLabel.has(label));
+  for (const [label] of gone) unreviewed.push({ line: 1, text: `The section "${label}" is gone or skipped.` });
   if (reviewed === undefined) unreviewed.unshift({ line: 1, text: "You have not confirmed the plan yet." });
 
+  const isNew = (change: Change): boolean =>
+    reviewed !== undefined && (hasNewHeading(change) || (!known.has(change.label) && change.added.length > 0));
+
+  // A section's first digest is that of its heading.
+  const goneBodies = new Set(gone.map(([, digests]) => digests.slice(1).join()));
+  const newSections = changes
+    .filter((change) => isNew(change) && hasNewHeading(change))
+    .map(({ items, section }) => ({ ...section, isRenamed: goneBodies.has(digestsOf(items).slice(1).join()) }));
+
   return {
-    questions,
-    digests: Object.fromEntries([...sections].map(([section, items]) => [section, digestsOf(items).join(" ")])),
+    questions: changes.flatMap((change) => questionsAbout(change, isNew(change), source)),
+    digests: Object.fromEntries([...itemsByLabel].map(([label, items]) => [label, digestsOf(items).join(" ")])),
     unreviewed: unreviewed.map(({ line, text }) => ({ line, text })),
+    newSections,
   };
+}
+
+/** The key of a block's digests under `reviewed`: `Heading` or `Heading > Tab`. Equal headings share one. */
+function labelOf({ headings, tab }: Block): string {
+  return headings.slice(tab === null ? -1 : -2).join(" > ") || TOP_NAME;
+}
+
+function changesOf(
+  itemsByLabel: ReadonlyMap<string, readonly Item[]>,
+  known: ReadonlyMap<string, string[]>,
+  page: readonly Block[],
+): readonly Change[] {
+  const sectionByLine = new Map(
+    [...groupBySection(page)].flatMap(([section, blocks]) => blocks.map(({ line }) => [line, section] as const)),
+  );
+  const sectionOf = ({ block }: Item): Section => sectionByLine.get(block.line) as Section;
+
+  return [...itemsByLabel].flatMap(([label, labelledItems]) => {
+    const { aboveRemovals, added } = compare(known.get(label) ?? [], labelledItems);
+    const removals = Map.groupBy(aboveRemovals, sectionOf);
+
+    return [...Map.groupBy(labelledItems, sectionOf)].map(([section, items]) => ({
+      section,
+      label,
+      items,
+      added: items.filter((item) => added.has(item)),
+      removedCount: removals.get(section)?.length ?? 0,
+    }));
+  });
+}
+
+/** Leaves out the changes to an introduction's prose. A paragraph that was a step, and has lost its entry, stays. */
+function withoutProse(change: Change, known: ReadonlyMap<string, readonly string[]>): Change {
+  const wasStep = (text: string): boolean => known.get(change.label)?.includes(digestOf(text, "step")) === true;
+  const added = change.added.filter(({ block }) => block.kind === "code" || block.isHeading || wasStep(block.text));
+  return { ...change, added, removedCount: 0 };
+}
+
+function hasNewHeading({ added, section }: Change): boolean {
+  return added.some(({ block }) => block.isHeading === true && block.line === section.line);
+}
+
+function removalOf({ added, items, label, removedCount }: Change): readonly Unreviewed[] {
+  if (removedCount <= added.length) return [];
+  return [{ line: items[0]?.line ?? 1, text: `Text was removed from "${label}".` }];
+}
+
+function questionsAbout({ added, items, label }: Change, isNew: boolean, source: RunbookSource): readonly Question[] {
+  const outputs = added.filter(({ digest }) => digest.startsWith(OUTPUT_MARK));
+  const ofOutputs = outputs.map(({ line, text }) => ask("new-output", locationIn(source, line), { output: text }));
+  if (!isNew) return ofOutputs;
+
+  return [ask("new-section", locationIn(source, items[0]?.line ?? 1), { name: label }), ...ofOutputs];
 }
 
 /** Whether the block has nothing but images or the entries of a table of contents. */
@@ -99,15 +176,16 @@ export function digestsToCompare(
   plannedCommands: readonly PlannedCommand[],
   reviewed: Readonly<Record<string, string>>,
 ): { readonly old: readonly string[]; readonly current: ReadonlyMap<Block, string> } {
-  const known = new Map(Object.entries(reviewed));
-  const sections = Object.groupBy(blocks, sectionOf);
+  const known = new Map(Object.entries(reviewed).map(([label, digests]) => [label, new Set(digests.split(" "))]));
+  const commands = Map.groupBy(plannedCommands, ({ block }) => block);
+  const sections = Object.groupBy(blocks, labelOf);
   const current = new Map<Block, string>();
 
   for (const block of Object.values(sections).flatMap((sectionBlocks = []) => sectionBlocks)) {
-    const digest = itemsOf(block, plannedCommands)[0]?.digest ?? "";
-    const confirmed = known.get(sectionOf(block))?.split(" ") ?? [];
+    const digest = itemsOf(block, commands)[0]?.digest ?? "";
+    const confirmed = known.get(labelOf(block));
     const candidates = [digest, ...digestsUnderOtherEntries(block)];
-    current.set(block, candidates.find((candidate) => confirmed.includes(candidate)) ?? digest);
+    current.set(block, candidates.find((candidate) => confirmed?.has(candidate)) ?? digest);
   }
 
   const old = Object.values(reviewed).flatMap((digests) => digests.split(" "));
@@ -123,15 +201,24 @@ function digestsUnderOtherEntries(block: Block): readonly string[] {
   return [digestOf(text, info), digestOf(textAroundCommands(block, allLines) || NO_TEXT, info)];
 }
 
-function compare(oldDigests: string[], items: readonly Item[]): { added: readonly Item[]; removedCount: number } {
-  // `diff` gives 1 for what was removed, 0 for what stayed, and -1 for what was added.
-  const signs = diff(oldDigests, digestsOf(items)).map(([sign]) => sign);
-  const signsOfItems = signs.filter((sign) => sign <= 0);
+/** @returns the new or edited items, and the item above each digest that is gone. */
+function compare(
+  oldDigests: string[],
+  items: readonly Item[],
+): { readonly added: ReadonlySet<Item>; readonly aboveRemovals: readonly Item[] } {
+  if (oldDigests.length === 0) return { added: new Set(items), aboveRemovals: [] };
 
-  return {
-    added: items.filter((_, index) => signsOfItems[index] === -1),
-    removedCount: signs.length - signsOfItems.length,
-  };
+  const added = new Set<Item>();
+  const aboveRemovals: Item[] = [];
+  let index = 0;
+
+  // `diff` gives 1 for what was removed, 0 for what stayed, and -1 for what was added.
+  for (const [sign] of diff(oldDigests, digestsOf(items))) {
+    if (sign > 0) aboveRemovals.push(items[Math.max(index - 1, 0)] as Item);
+    if (sign < 0) added.add(items[index] as Item);
+    if (sign <= 0) index++;
+  }
+  return { added, aboveRemovals };
 }
 
 function digestsOf(items: readonly Item[]): string[] {
@@ -139,27 +226,21 @@ function digestsOf(items: readonly Item[]): string[] {
 }
 
 /** Whether it is a paragraph or a comment that neither is a step nor introduces a command. A step may hide there. */
-function isProseOnly({ block }: Item, blocks: readonly Block[], plannedCommands: readonly PlannedCommand[]): boolean {
+function isProseOnly(block: Block, leadIns: ReadonlySet<Block>, commands: CommandsByBlock): boolean {
   if (block.kind === "code") return block.commands.length > 0 && /^\s*#.*(?:\n\s*\n|(?![^]))/m.test(block.text);
 
-  const isLeadIn = blocks[blocks.indexOf(block) + 1]?.kind === "code";
-  return block.kind === "text" && !isLeadIn && !isStep(block, plannedCommands);
+  return block.kind === "text" && !leadIns.has(block) && !commands.has(block.line);
 }
 
-function isStep({ line }: Block, plannedCommands: readonly PlannedCommand[]): boolean {
-  return plannedCommands.some(({ block }) => block === line);
-}
-
-function itemsOf(block: Block, plannedCommands: readonly PlannedCommand[]): readonly Item[] {
+function itemsOf(block: Block, commands: CommandsByBlock): readonly Item[] {
   const { info = "", kind, line, text } = block;
   if (kind !== "code") {
     // A paragraph that loses its entry must be confirmed again.
-    return [{ block, line, text, digest: digestOf(text, isStep(block, plannedCommands) ? "step" : "") }];
+    return [{ block, line, text, digest: digestOf(text, commands.has(line) ? "step" : "") }];
   }
 
-  const runningLines = new Set(
-    plannedCommands.filter((planned) => planned.block === line && planned.isOwnText).map((planned) => planned.line),
-  );
+  const running = commands.get(line)?.filter(({ isOwnText }) => isOwnText) ?? [];
+  const runningLines = new Set(running.map((planned) => planned.line));
   if (runningLines.size === 0) return [{ block, line, text, digest: digestOf(text, info) }];
 
   const rest = textAroundCommands(block, runningLines) || NO_TEXT;

@@ -1,22 +1,17 @@
 /** Finds the parts of a runbook that its plan skips. */
-import { isUnder, type Block } from "../markdown/blocks.ts";
+import type { Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
-import { isInSection, outermostOf, sectionsOf } from "../markdown/sections.ts";
+import { isInSection, type Section } from "../markdown/sections.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { ask, locationIn, type Question } from "./question.ts";
+import { blocksNamed, sectionAtAnchor, sectionsNamed } from "./section-names.ts";
 
 /** A runbook, which need not have a plan. */
 export type RunbookText = Pick<RunbookSource, "file" | "text"> & Partial<Pick<RunbookSource, "plan">>;
 
-/** The blocks of the section with this anchor, or else of all sections with this heading. */
-export function blocksOfSection(name: string, blocks: readonly Block[]): readonly Block[] {
-  const section = sectionsOf(blocks).find(({ anchor }) => name === anchor || name === `#${anchor}`);
-  return blocks.filter((block) => (section === undefined ? isUnder(name, block) : isInSection(section, block)));
-}
-
 function skippedAmong(blocks: readonly Block[], { plan }: RunbookText): ReadonlySet<Block> {
-  return new Set(Object.keys(plan?.skip ?? {}).flatMap((name) => blocksOfSection(name, blocks)));
+  return new Set(Object.keys(plan?.skip ?? {}).flatMap((name) => blocksNamed(name, blocks)));
 }
 
 /** The blocks outside the sections that the plan skips. */
@@ -33,17 +28,42 @@ export function checkSkippedSections(source: RunbookSource): Question[] {
 
   return Object.keys(source.plan.skip ?? {}).flatMap((name): Question[] => {
     const location = locationIn(source, ["skip", name]);
-    const named = blocksOfSection(name, blocks);
-    if (named.length === 0) return [ask("unknown-section", location, { name, known })];
+    if (blocksNamed(name, blocks).length === 0) return [ask("unknown-section", location, { name, known })];
 
-    const title = name.split(" > ").at(-1) ?? "";
-    const headings = named.filter((block) => isUnder(title, { ...block, headings: block.headings.slice(-1) }));
-    const sections = sectionsOf(blocks).filter(({ line }) => headings.some((heading) => heading.line === line));
-    const outermost = outermostOf(sections);
-    if (outermost.length < 2) return [];
+    const sections = sectionsNamed(name, blocks);
+    if (sections.length < 2) return [];
 
-    const lines = outermost.map(({ line }) => line);
-    return [ask("ambiguous-section", location, { name, lines, known: outermost.map(({ anchor }) => anchor) })];
+    const lines = sections.map(({ line }) => line);
+    return [ask("ambiguous-section", location, { name, lines, known: sections.map(({ anchor }) => anchor) })];
+  });
+}
+
+/**
+ * An anchor such as `#verify-1` counts equal headings. A new "Verify" above the skipped one takes over that anchor, and
+ * the old one then looks new.
+ */
+export function checkShiftedAnchors(
+  source: RunbookSource,
+  newSections: readonly Section[],
+  plannedCommands: readonly PlannedCommand[],
+): Question[] {
+  if (newSections.length === 0) return [];
+
+  const blocks = blocksOf(source.text, source.file);
+  const hasEntry = (section: Section): boolean => plannedCommands.some((planned) => isInSection(section, planned));
+  const hasCommands = (name: string): boolean => blocksNamed(name, blocks).some(({ commands }) => commands.length > 0);
+
+  return Object.keys(source.plan.skip ?? {}).flatMap((name) => {
+    const skipped = sectionAtAnchor(name, blocks);
+    if (skipped === undefined || !hasCommands(name)) return [];
+
+    const twin = newSections.find(
+      (section) => section.line > skipped.line && section.headings.at(-1) === skipped.headings.at(-1),
+    );
+    if (twin === undefined || hasEntry(twin)) return [];
+
+    const details = { name, line: skipped.line, otherLine: twin.line, otherName: `#${twin.anchor}` };
+    return ask("shifted-anchor", locationIn(source, ["skip", name]), details);
   });
 }
 

@@ -1,7 +1,7 @@
 /** Finds the sections that a plan skips, and their names under `skip`. */
 import type { Block } from "../markdown/blocks.ts";
 import { isInSection, outermostOf, sectionsOf, type Section } from "../markdown/sections.ts";
-import { blocksOfSection } from "../plan/skipped-text.ts";
+import { blocksNamed } from "../plan/section-names.ts";
 
 /** The outermost sections that neither overlap a chosen section nor contain one of `keptBlocks`. */
 export function sectionsOutside(
@@ -16,11 +16,13 @@ export function sectionsOutside(
   return outermostOf(sectionsOf(blocks).filter((section) => !isChosen(section) && !hasKeptText(section)));
 }
 
-/** The section's heading, or its anchor if the heading would also select other text. */
+/** The first of `Heading`, `Parent > Heading` and the anchor that selects no other text. A new heading can shift an anchor. */
 export function skipNameOf(section: Section, blocks: readonly Block[]): string {
-  const heading = section.headings.at(-1) ?? "";
-  const selected = blocksOfSection(heading, blocks);
+  const isExact = (name: string): boolean => {
+    const selected = blocksNamed(name, blocks);
+    return selected.length > 0 && selected.every((block) => isInSection(section, block));
+  };
 
-  const isExact = selected.length > 0 && selected.every((block) => isInSection(section, block));
-  return isExact ? heading : `#${section.anchor}`;
+  const names = [1, 2].map((count) => section.headings.slice(-count).join(" > "));
+  return names.find(isExact) ?? `#${section.anchor}`;
 }

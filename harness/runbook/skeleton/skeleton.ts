@@ -1,8 +1,8 @@
 /** Writes a plan with a `?` wherever the user must say what the runbook means. It never reads the prose. */
 import type { Document } from "yaml";
-import { hasQuote, sectionOf, stripMarkup, type Block } from "../markdown/blocks.ts";
+import { hasQuote, stripMarkup, type Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
-import { isInSection, sectionsOf, type Section } from "../markdown/sections.ts";
+import { groupBySection, isInSection, sectionsOf, type Section } from "../markdown/sections.ts";
 import { parsePlan, UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "../plan/plan-file.ts";
 import { buildPlan } from "../plan/plan.ts";
 import { unskippedBlocks } from "../plan/skipped-text.ts";
@@ -81,6 +81,10 @@ function skipOtherSections(document: Document, source: RunbookSource, choices: S
   }
 }
 
+function isCode({ kind }: Block): boolean {
+  return kind === "code";
+}
+
 function backupBlockOf(page: readonly Block[], { backup }: SkeletonChoices): Block | undefined {
   return typeof backup === "number" ? page.findLast(({ kind, line }) => kind === "code" && line <= backup) : undefined;
 }
@@ -89,7 +93,7 @@ function backupBlockOf(page: readonly Block[], { backup }: SkeletonChoices): Blo
 function addAllEntries(document: Document, source: RunbookSource, options: SkeletonOptions): readonly Block[] {
   const { backup, onlyMachine = UNANSWERED, sections } = options;
   const blocks = unskippedBlocks(source);
-  const codeBlocks = blocks.filter(({ kind }) => kind === "code");
+  const codeBlocks = blocks.filter(isCode);
 
   const backupBlock = backupBlockOf(blocks, options);
   const backupSection = backupBlock && sections && sectionAround(backupBlock, sections, blocks);
@@ -122,13 +126,13 @@ function sectionAround(block: Block, chosen: readonly Section[], blocks: readonl
 /** A block that is new to a plan always gets a `?`, because it may be one that the plan used to skip. */
 function addMissingEntries(document: Document, source: RunbookSource): readonly Block[] {
   const blocks = unskippedBlocks(source);
-  const codeBlocks = blocks.filter(({ kind }) => kind === "code");
+  const codeBlocks = blocks.filter(isCode);
   const { plannedCommands, questions } = buildPlan(source);
 
   // A block that follows the backup in a section of its own belongs to the recovery.
+  const firstsOfSections = new Set([...groupBySection(blocks).values()].map((own) => own.find(isCode)));
   const positionOf = (block: Block, after: PlanPath = []): PlanPath => {
-    const previous = codeBlocks[codeBlocks.indexOf(block) - 1];
-    if (after[0] !== "before" || (previous !== undefined && sectionOf(previous) === sectionOf(block))) return after;
+    if (after[0] !== "before" || !firstsOfSections.has(block)) return after;
 
     const stepAbove = plannedCommands.findLast(({ line, part }) => part === "recovery" && line < block.line);
     return stepAbove?.commandPath ?? stepAbove?.path ?? [];

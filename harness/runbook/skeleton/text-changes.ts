@@ -1,12 +1,13 @@
 /** Adapts a plan to a runbook whose text has changed. */
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, type Document } from "yaml";
-import { isUnder, sectionOf, type Block } from "../markdown/blocks.ts";
+import type { Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
-import { isInSection, outermostOf, sectionsOf } from "../markdown/sections.ts";
+import { groupBySection, isInSection, outermostOf, sectionsOf } from "../markdown/sections.ts";
 import type { ChangedStep } from "../plan/changed-steps.ts";
 import { entryAt, parsePlan, UNANSWERED, type RunbookSource } from "../plan/plan-file.ts";
 import { buildPlan, type Plan } from "../plan/plan.ts";
+import { blocksNamed } from "../plan/section-names.ts";
 import { unskippedBlocks } from "../plan/skipped-text.ts";
 import { formatPlan, parsePlanDocument, removeEntry, removeKey, toComment } from "./document.ts";
 import { skipNameOf } from "./sections.ts";
@@ -46,28 +47,24 @@ export function askAboutNewSections(document: Document, source: RunbookSource): 
 }
 
 function newSectionsOf(source: RunbookSource): readonly string[] {
-  const { reviewed } = source.plan;
-  const { digests, plannedCommands } = buildPlan(source);
+  const { newSections, plannedCommands } = buildPlan(source);
+  const page = blocksOf(source.text, source.file);
+  const plannedLines = new Set(plannedCommands.map(({ block }) => block));
+  const hasEntry = ({ line }: Block): boolean => plannedLines.has(line);
 
-  // A section's first digest is that of its heading.
-  const bodyOf = (sectionDigests = ""): string => sectionDigests.split(" ").slice(1).join();
-  const renamedBodies = new Set(
-    Object.entries(reviewed ?? {}).flatMap(([name, known]) => (name in digests ? [] : bodyOf(known))),
-  );
+  const unknownBlocks = [...groupBySection(page)].flatMap(([{ line }, blocks]) => {
+    const newSection = newSections.find((section) => section.line === line);
+    const goesByEntries = source.plan.reviewed === undefined || newSection?.isRenamed === true;
+    if (goesByEntries) return blocks.filter((block) => !hasEntry(block));
 
-  const isKnown = (block: Block): boolean => {
-    const hasEntry = plannedCommands.some((planned) => planned.block === block.line);
-    if (reviewed === undefined) return hasEntry;
-
-    const name = sectionOf(block);
-    return name in reviewed || (hasEntry && renamedBodies.has(bodyOf(digests[name])));
-  };
+    return newSection === undefined ? [] : blocks;
+  });
+  const unknownLines = new Set(unknownBlocks.map(({ line }) => line));
 
   const codeBlocks = unskippedBlocks(source).filter(({ kind }) => kind === "code");
-  const page = blocksOf(source.text, source.file);
   const added = sectionsOf(page).filter((section) => {
     const own = codeBlocks.filter((block) => isInSection(section, block));
-    return own.length > 0 && !own.some(isKnown);
+    return own.length > 0 && own.every(({ line }) => unknownLines.has(line));
   });
   return outermostOf(added).map((section) => skipNameOf(section, page));
 }
@@ -100,8 +97,8 @@ function keepRenamedSectionsSkipped(document: Document, source: RunbookSource, c
   }
 }
 
-function contentOf(section: string, { file, text }: RunbookSource): readonly string[] {
-  const blocks = blocksOf(text, file).filter((block) => block.kind !== "markup" && isUnder(section, block));
+function contentOf(name: string, { file, text }: RunbookSource): readonly string[] {
+  const blocks = blocksNamed(name, blocksOf(text, file)).filter(({ kind }) => kind !== "markup");
   return blocks.map((block) => block.text);
 }
 
