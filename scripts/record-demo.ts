@@ -71,6 +71,8 @@ await terminal.waitFor("Which version");
 terminal.type("\r");
 await terminal.waitFor("◇");
 await terminal.choose("3");
+await terminal.waitFor("What should the drill be called");
+terminal.type("\r");
 
 await terminal.waitFor("to answer");
 seconds += SECONDS_TO_READ;

@@ -29,3 +29,8 @@ export function commandFromFile(file: URL, { args = [], variables = {} }: ShellI
 export function shellQuote(text: string): string {
   return `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
+
+/** Joins words to a command that the user can paste into a shell. Only the words that need it are quoted. */
+export function shellJoin(words: readonly string[]): string {
+  return words.map((word) => (/^[\w./=-]+$/.test(word) ? word : shellQuote(word))).join(" ");
+}

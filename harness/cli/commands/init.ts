@@ -9,7 +9,7 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
     .command("init")
     .summary("create a drill for your runbook, or an example drill")
     .description(
-      "Creates drillbook.config.json and a drill, without overwriting existing files. It asks for the sections to drill, and your platform, machines, disaster, number of members, backup, RTO and RPO. For a Markdown runbook, it then opens the plan in your editor until no question is left, shows the result, and offers to run the drill with --debug. Run it again to continue, or to change the plan. In a non-interactive shell, pass at least --platform, --fault and --backup. If a required flag is missing, init lists the choices and exits with code 3 without writing anything.",
+      "Creates drillbook.config.json and a drill, without overwriting existing files. It asks for the sections to drill, and your platform, machines, disaster, number of members, backup, RTO and RPO, and the drill's name. For a Markdown runbook, it then opens the plan in your editor until no question is left, shows the result, and offers to run the drill with --debug. Run it again to continue, or to change the plan. In a non-interactive shell, pass at least --platform, --fault and --backup. If a required flag is missing, init lists the choices and exits with code 3 without writing anything.",
     )
     .argument(
       "[runbook]",
@@ -19,6 +19,10 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
       "--section <heading>",
       "a section of a Markdown runbook to drill, or top for the whole page; repeat it for several",
       (heading: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), heading],
+    )
+    .option(
+      "--name <name>",
+      "the drill's name, such as quorum-loss (default: a free name, from the runbook's file name)",
     )
     .option("--platform <name>", "the type of cluster, such as etcd (under systemd) or kind (Kubernetes with kubeadm)")
     .option(

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";
-import { pathForDisplay, printableLines, PROGRAM } from "../../core/index.ts";
+import { pathForDisplay, printableLines, PROGRAM, shellJoin } from "../../core/index.ts";
 import type { RunEnd } from "../../runner/reporter.ts";
 import type { RunOptions } from "../../runner/request.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
@@ -32,7 +32,7 @@ async function printDraft(selector: string, { reportDir, result }: RunEnd, { cwd
   if (!existsSync(path)) return;
 
   // The draft names its machines, and the seed chooses those that the fault hits.
-  const command = `${PROGRAM} run ${selector} --seed ${result.seed} --runbook ${pathForDisplay(path, cwd)}`;
+  const command = `${PROGRAM} run ${shellJoin([selector, "--seed", String(result.seed), "--runbook", pathForDisplay(path, cwd)])}`;
   stdout.write(
     `\nYour commands were saved as a draft runbook. Review it, then test it with:\n  ${printableLines(command)}\n`,
   );

@@ -57,6 +57,7 @@ test("takes a runbook from init through an editor to its verdict, with Ctrl-C in
   await reply("At which path", "/var/backups/etcd/latest.db");
   await reply("What is your RTO", "15 minutes");
   await reply("What is your RPO", "1d");
+  await reply("What should the drill be called", "");
 
   await first.waitFor("editing");
   first.type(CTRL_C);

@@ -36,6 +36,38 @@ test("writes a skeleton that the user completes, and prints the path of the guid
   expect(await drillbook("read", "r.md", "--accept")).toBe(0);
 });
 
+describe("the drill's name", () => {
+  const flags = ["--platform=etcd", "--fault=all-killed", "--backup=none"];
+
+  test("is a free one without accents, and the next command quotes the file", async () => {
+    for (const file of ["Démarrer (v3).md", "old/demarrer-v3.md"]) write(file, sh("sync"));
+
+    await drillbook("init", "Démarrer (v3).md", ...flags);
+    expect(terminal().out()).toContain("read 'Démarrer (v3).md' --accept");
+
+    await drillbook("init", "old/demarrer-v3.md", ...flags);
+    expect(readdirSync(at("drills"))).toEqual(["demarrer-v3", "demarrer-v3-2"]);
+  });
+
+  test("comes from --name, and is found again without it", async () => {
+    write("r.md", sh("sync"));
+
+    expect(await drillbook("init", "r.md", "--name=restart", ...flags)).toBe(0);
+    expect(await drillbook("init", "r.md")).toBe(0);
+    expect(await drillbook("init", "r.md", "--name=restart")).toBe(0);
+    expect(await drillbook("init", "r.md", "--name=second", ...flags)).toBe(0);
+    expect(readdirSync(at("drills"))).toEqual(["restart", "second"]);
+  });
+
+  test.for(["../up", "Two Words", "etcd-quorum-loss"])("is refused as %s before anything is written", async (name) => {
+    write("r.md", sh("sync"));
+
+    expect(await drillbook("init", "r.md", `--name=${name}`, ...flags)).toBe(2);
+    expect(terminal().err()).toContain("--name: ");
+    expect(existsSync(at("drills"))).toBe(false);
+  });
+});
+
 test("writes the snap's files into the drill, and refuses a snap without its base", async () => {
   write("r.md", sh("microk8s start"));
   for (const file of ["snaps/microk8s.snap", "snaps/core22.snap"]) write(file, "");

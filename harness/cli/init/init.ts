@@ -9,12 +9,19 @@ import {
   PROGRAM,
   printable,
   schemaComment,
-  shellQuote,
+  shellJoin,
 } from "../../core/index.ts";
 import { defaultPlanPath, isRole, type Section } from "../../runbook/index.ts";
-import { listScenariosIn, readProjectConfig } from "../../runner/load/catalogue.ts";
+import {
+  listScenariosIn,
+  projectDrillsDir,
+  readProjectConfig,
+  type CatalogueEntry,
+} from "../../runner/load/catalogue.ts";
+import { drillUsesRunbook } from "../../runner/load/load-scenario.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 import { chooseDrill, type ChoiceFlags } from "./choices.ts";
+import { chooseName, describeNameProblem } from "./choose-name.ts";
 import { chooseHeadings, findSections, hasOtherPlan, splitLink } from "./choose-section.ts";
 import { readTemplate, renderCiJob, type CiSystem } from "./ci-job.ts";
 import { Interview } from "./interview.ts";
@@ -26,12 +33,14 @@ import { emptyPlanFor } from "../read/plan-editor.ts";
 import { Project } from "../read/project.ts";
 import { EXIT_OPEN_QUESTIONS } from "../read/command.ts";
 import { loadOutline, type OutlinedRunbook } from "../read/outline.ts";
-import { read, readRunbookText } from "../read/read.ts";
+import { findOwnDrill, read, readRunbookText } from "../read/read.ts";
 
 /** The options of `init`. */
 export interface InitFlags extends ChoiceFlags {
   /** The headings of the sections to drill. */
   readonly section?: readonly string[];
+  /** The drill's name. */
+  readonly name?: string;
   readonly ci?: CiSystem;
   readonly shards?: number;
 }
@@ -70,7 +79,7 @@ async function initExample({ ci, shards, ...flags }: InitFlags, terminal: Termin
 
 async function initDrill(
   link: string,
-  { ci, section = [], shards, ...flags }: InitFlags,
+  { ci, name: givenName, section = [], shards, ...flags }: InitFlags,
   terminal: Terminal,
   runDrill: RunDrill,
 ): Promise<number> {
@@ -84,19 +93,22 @@ async function initDrill(
   const runbook = await selectProcedure(page, [...headings, ...section], { project, terminal, prompts: savingPrompts });
   if (runbook === undefined) return EXIT_OPEN_QUESTIONS;
 
-  const name = drillNameOf(runbook);
-  const context = { project, terminal, scenarioDir: folderOfDrill(name, project), prompts };
-  const hasDrill = existsSync(join(context.scenarioDir, "drill.ts"));
-  if (hasDrill && Object.keys(flags).length > 0) await refuseToChooseAgain(context);
+  const existing = await findExistingDrill(runbook, givenName, project);
+  if (existing !== null && Object.keys(flags).length > 0) await refuseToChooseAgain(existing, project, prompts);
 
-  const choice = hasDrill ? undefined : await chooseDrill(runbook, flags, project, terminal, savingPrompts);
-  if (!hasDrill && choice === undefined) return EXIT_OPEN_QUESTIONS;
+  const choice = existing === null ? await chooseDrill(runbook, flags, project, terminal, savingPrompts) : undefined;
+  if (existing === null && choice === undefined) return EXIT_OPEN_QUESTIONS;
+
+  const interview = new Interview(terminal, savingPrompts);
+  const name = existing?.id ?? givenName ?? (await chooseName(titlesOf(runbook), cwd, interview));
+  const scenarioDir = existing === null ? folderOfDrill(name, project) : dirname(existing.file);
+  const context = { project, terminal, scenarioDir, prompts };
 
   addProjectFiles(context);
   addDrill(runbook, choice, context);
   savingPrompts?.forget();
 
-  const exitCode = await completeDrill(runbook, choice, context);
+  const exitCode = await completeDrill(runbook, choice, givenName, context);
   if (exitCode === exitCodeOf("interrupted")) return exitCode;
 
   if (ci !== undefined) await addCiJob(ci, shards, context);
@@ -125,9 +137,34 @@ function addProjectFiles(context: Context): void {
   addFile(join(cwd, ".gitignore"), "node_modules/\nreports/\ndrill-history/\nshards/\n", context);
 }
 
+/**
+ * The drill with which the user continues. Null if `init` creates one.
+ * @throws DrillError `usage` if a new drill cannot have the given name.
+ */
+async function findExistingDrill(
+  { file, ownPlan = file }: Procedure,
+  givenName: string | undefined,
+  project: Project,
+): Promise<CatalogueEntry | null> {
+  const drillsDir = projectDrillsDir(project.cwd);
+  project.locate(drillsDir);
+  if (givenName === undefined) return findOwnDrill(ownPlan, project);
+
+  const named = listScenariosIn(drillsDir).find(({ id }) => id === givenName);
+  if (named !== undefined && (await drillUsesRunbook(named, resolve(project.cwd, ownPlan)))) return named;
+
+  const problem = describeNameProblem(givenName, project.cwd);
+  if (problem !== undefined) throw badInput(`--name: ${problem}`);
+  return null;
+}
+
 /** In a terminal, the user may only be repeating a command that was interrupted, and can go on. */
-async function refuseToChooseAgain({ project, prompts, scenarioDir }: Context): Promise<void> {
-  const refusal = `${project.nameOf(scenarioDir)} has a drill already. To choose again, delete it and the runbook's plan.`;
+async function refuseToChooseAgain(
+  { file }: CatalogueEntry,
+  project: Project,
+  prompts: Prompts | undefined,
+): Promise<void> {
+  const refusal = `${project.nameOf(dirname(file))} has a drill already. To choose again, delete it and the runbook's plan. To add another drill, pass --name.`;
   const continues = await prompts?.confirm(`${printable(refusal)} Continue with that drill, and ignore the options?`);
   if (continues !== true) throw badInput(refusal);
 }
@@ -173,13 +210,13 @@ async function selectProcedure(
   return { ...page, sections, ownPlan: join(dir, `${name}.${anchors}.plan.yaml`) };
 }
 
-function drillNameOf({ code, file, ownPlan }: Procedure): string {
-  const fileName = ownPlan === undefined ? parse(file).name : basename(ownPlan, ".plan.yaml");
-  const isMainOfRole = code !== undefined && isRole(code) && fileName === "main";
-  const name = isMainOfRole ? basename(dirname(dirname(code.path))) : fileName;
+/** What the drill may be named after, the best first. */
+function titlesOf({ code, file, ownPlan, sections = [] }: Procedure): readonly string[] {
+  if (ownPlan !== undefined) return [basename(ownPlan, ".plan.yaml"), sections.map(({ anchor }) => anchor).join(" ")];
 
-  const words = name.toLowerCase().match(/[a-z0-9]+/g);
-  return words?.join("-") ?? "recovery";
+  const { name } = parse(file);
+  const isMainOfRole = code !== undefined && isRole(code) && name === "main";
+  return [isMainOfRole ? basename(dirname(dirname(code.path))) : name];
 }
 
 function addFile(path: string, content: string, { project, terminal }: Context): void {
@@ -207,23 +244,33 @@ function addDrill({ code, file, ownPlan }: Procedure, choice: DrillChoice | unde
 }
 
 /** Writes the skeleton of a Markdown runbook's plan, and lets the user fill it in. @returns the exit code of `read`. */
-async function completeDrill(runbook: Procedure, choice: DrillChoice | undefined, context: Context): Promise<number> {
-  const { prompts, terminal } = context;
-  const { code, file, ownPlan, sections } = runbook;
+async function completeDrill(
+  runbook: Procedure,
+  choice: DrillChoice | undefined,
+  givenName: string | undefined,
+  context: Context,
+): Promise<number> {
+  const { project, prompts, scenarioDir, terminal } = context;
+  const { code, file, ownPlan = file, sections } = runbook;
 
   const backup = isCode(choice?.backup) ? undefined : choice?.backup;
   const choices = { backup, sections };
-  const continueCommand = continueCommandFor(runbook);
+  const continueCommand = continueCommandFor(runbook, givenName);
+
+  // By itself, `read` takes the first drill that has this runbook.
+  const isFirstDrill =
+    givenName === undefined || dirname((await findOwnDrill(ownPlan, project))?.file ?? "") === scenarioDir;
+  const drill = isFirstDrill ? {} : { drill: givenName };
 
   const write = code === undefined;
-  return read({ file: ownPlan ?? file, format: "text", write, choices, prompts, continueCommand }, terminal);
+  return read({ file: ownPlan, ...drill, format: "text", write, choices, prompts, continueCommand }, terminal);
 }
 
 /** The page alone leads to its first plan. A further plan is found by its sections. */
-function continueCommandFor({ file, ownPlan, sections = [] }: Procedure): string {
+function continueCommandFor({ file, ownPlan, sections = [] }: Procedure, givenName: string | undefined): string {
   const sectionFlags = ownPlan === undefined ? [] : sections.map(({ anchor }) => `--section=${anchor}`);
-  const words = [file, ...sectionFlags].map((word) => (/^[\w./=-]+$/.test(word) ? word : shellQuote(word)));
-  return `${PROGRAM} init ${words.join(" ")}`;
+  const nameFlag = givenName === undefined ? [] : [`--name=${givenName}`];
+  return `${PROGRAM} init ${shellJoin([file, ...sectionFlags, ...nameFlag])}`;
 }
 
 function addExample(context: Context): void {
@@ -239,7 +286,7 @@ function addExample(context: Context): void {
 
 async function addCiJob(system: CiSystem, shards: number | undefined, context: Context): Promise<void> {
   const { cwd, stdout } = context.terminal;
-  const { advice, files } = await renderCiJob(system, { cwd, drillsDir: dirname(context.scenarioDir), shards });
+  const { advice, files } = await renderCiJob(system, { cwd, drillsDir: projectDrillsDir(cwd), shards });
 
   for (const { content, path } of files) addFile(path, content, context);
   stdout.write(`\n${advice.join("\n")}\n`);

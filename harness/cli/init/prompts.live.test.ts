@@ -51,11 +51,15 @@ test("takes Enter for a default, and asks again where there is none", async () =
   terminal.type(`--force "$(ls -t /b | head -1)${ENTER}`);
   await terminal.waitFor("balanced quotes");
   terminal.type(`"${ENTER}`);
+  await terminal.waitFor("What should the drill be called?");
+  terminal.type(`etcd-quorum-loss${ENTER}`);
+  await terminal.waitFor("Another drill is called");
+  terminal.type(`-ours${ENTER}`);
   await terminal.waitFor("Run the drill now?");
   terminal.type("n");
 
   expect(await terminal.exitCode).toBe(0);
-  expect(readFileSync(join(cwd, "drills/restart/drill.ts"), "utf8")).toMatch(
+  expect(readFileSync(join(cwd, "drills/etcd-quorum-loss-ours/drill.ts"), "utf8")).toMatch(
     /All members are killed[^]*args: \["--force","\$\(ls -t \/b \| head -1\)"\][^]*rto: "15m", rpo: "0s"/,
   );
 });
@@ -82,6 +86,8 @@ test("captures the hosts that the user names, and takes their version", async ()
   terminal.type(`db${ENTER}`);
   await terminal.waitFor("etcd 3.6.14, from your site");
   await terminal.waitFor("Which arguments");
+  terminal.type(ENTER);
+  await terminal.waitFor("What should the drill be called?");
   terminal.type(ENTER);
   await terminal.waitFor("Run the drill now?");
   terminal.type("n");

@@ -6,6 +6,7 @@ import {
   listDiagnostics,
   plural,
   PROGRAM,
+  shellJoin,
   runSecrets,
   withSeverity,
   type Diagnostic,
@@ -84,8 +85,8 @@ function nextStep(
     ];
   }
 
-  const runArguments = command.drill === undefined ? entry.id : `${command.drill} --runbook ${command.file}`;
-  return conclusionOf(findings, `${PROGRAM} run ${runArguments}`);
+  const runArguments = command.drill === undefined ? [entry.id] : [command.drill, "--runbook", command.file];
+  return conclusionOf(findings, `${PROGRAM} run ${shellJoin(runArguments)}`);
 }
 
 /** Compares code and the files that it names with an older version, or with a git revision. */

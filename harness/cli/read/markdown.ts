@@ -9,6 +9,7 @@ import {
   plural,
   printableLines,
   PROGRAM,
+  shellJoin,
   withSeverity,
   type Diagnostic,
 } from "../../core/index.ts";
@@ -49,7 +50,7 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   const { prompts } = command;
   if (prompts === undefined || entry === null) return readUnasked(await loadPlan(context), context);
 
-  const continueCommand = command.continueCommand ?? `${PROGRAM} read ${command.file}${drillFlagOf(command)} --accept`;
+  const continueCommand = command.continueCommand ?? acceptCommandFor(command);
   const howToContinue = `The plan is saved, but not confirmed. To continue: ${continueCommand}`;
 
   const readOrLeave = async (): Promise<number> => {
@@ -60,8 +61,9 @@ export async function readMarkdown(context: ReadContext): Promise<number> {
   return untilCancelled(readOrLeave, terminal, howToContinue);
 }
 
-function drillFlagOf({ drill }: ReadArguments): string {
-  return drill === undefined ? "" : ` --drill ${drill}`;
+function acceptCommandFor({ drill, file }: ReadArguments): string {
+  const drillFlag = drill === undefined ? [] : ["--drill", drill];
+  return `${PROGRAM} read ${shellJoin([file, ...drillFlag])} --accept`;
 }
 
 /** Loads the runbook, its plan and its drill, and applies `--write`. */
@@ -284,13 +286,14 @@ interface CommandLines {
 }
 
 async function commandLinesFor({ command, entry, terminal }: ReadContext): Promise<CommandLines> {
-  const read = `${PROGRAM} read ${command.file}`;
+  const file = shellJoin([command.file]);
+  const read = `${PROGRAM} read ${file}`;
   if (entry === null) return { read };
 
-  const name = command.drill ?? entry.id;
+  const name = shellJoin([command.drill ?? entry.id]);
   const run = `${PROGRAM} run ${name}`;
   const isOwnDrill = await drillUsesRunbook(entry, resolve(terminal.cwd, command.file));
-  return isOwnDrill ? { read, run } : { read: `${read} --drill ${name}`, run: `${run} --runbook ${command.file}` };
+  return isOwnDrill ? { read, run } : { read: `${read} --drill ${name}`, run: `${run} --runbook ${file}` };
 }
 
 function nextStep(status: Exclude<Status, "ready">, { planFile }: RunbookSource, { read }: CommandLines): string {

@@ -1,7 +1,7 @@
 /** `read`: prints a runbook's plan, mistakes, open questions and unconfirmed text, without starting a cluster. */
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
-import { badInput, PROGRAM, readTextFile, runSecrets, tryOr } from "../../core/index.ts";
+import { badInput, PROGRAM, shellJoin, readTextFile, runSecrets, tryOr } from "../../core/index.ts";
 import { drillName } from "../../drill/phases/index.ts";
 import { defaultPlanPath, formOf } from "../../runbook/index.ts";
 import {
@@ -40,7 +40,9 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
 
   // If the drill's runbook is a function in this same file, `findOwnDrill` has found it, and the file can be read.
   if (entry === null && DRILL_MODULE_NAMES.includes(basename(command.file))) {
-    throw badInput(`${command.file} is a drill. Pass its runbook: ${PROGRAM} read RUNBOOK --drill ${command.file}`);
+    throw badInput(
+      `${command.file} is a drill. Pass its runbook: ${PROGRAM} read RUNBOOK --drill ${shellJoin([command.file])}`,
+    );
   }
 
   const context = { command, entry, project, terminal };
@@ -64,7 +66,7 @@ export function readRunbookText(file: string, project: Project): string {
 }
 
 /** The project's first drill that executes the runbook. @throws the error of a drill that may, but does not load. */
-async function findOwnDrill(file: string, project: Project): Promise<CatalogueEntry | null> {
+export async function findOwnDrill(file: string, project: Project): Promise<CatalogueEntry | null> {
   const runbook = resolve(project.cwd, file);
   const loadErrors: unknown[] = [];
 

@@ -8,7 +8,7 @@ import { createEditor } from "../../../fixtures/live/scripted-editor.ts";
 const RUNBOOK = "# Repair\n\nOn the first host:\n\n```sh\ntouch <file>\n```\n";
 const INIT = [
   ...["init", "r.md", "--platform=etcd", "--site=defaults", "--cluster-version=3.6.14", "--members=3"],
-  ...["--fault=all-killed", "--backup=none", "--rto=2m", "--rpo=0s"],
+  ...["--fault=all-killed", "--backup=none", "--rto=2m", "--rpo=0s", "--name=r"],
 ];
 
 const ANSWER_MACHINE = `sed -i 's/on: "?"/on: n1/' "$file"`;

@@ -1,5 +1,5 @@
 import { relative } from "node:path";
-import { isInside, pathForDisplay, PROGRAM, shellQuote } from "../../core/index.ts";
+import { isInside, pathForDisplay, PROGRAM, shellJoin } from "../../core/index.ts";
 import { mapSnapFiles } from "../with-values.ts";
 import { availableDrills } from "../load/catalogue.ts";
 import type { RunRequest } from "../request.ts";
@@ -31,6 +31,5 @@ export function rerunCommandOf(request: RunRequest, cwd: string): string | undef
   if (substrate !== "process") args.push("--substrate", substrate);
   if (control !== "none") args.push("--controls", control);
 
-  const words = args.map((arg) => (/^[\w./=-]+$/.test(arg) ? arg : shellQuote(arg)));
-  return `${PROGRAM} run ${words.join(" ")}`;
+  return `${PROGRAM} run ${shellJoin(args)}`;
 }

@@ -9,6 +9,7 @@ import {
   listDiagnostics,
   withSeverity,
   PROGRAM,
+  shellJoin,
   runSecrets,
   unknownName,
   type Diagnostic,
@@ -164,7 +165,7 @@ function loadRunbook(drill: Drill, request: RunRequest, consequence = "nothing w
     };
   }
 
-  const command = `${PROGRAM} read ${relative(".", file)} --drill ${drillName(drill)}`;
+  const command = `${PROGRAM} read ${shellJoin([relative(".", file), "--drill", drillName(drill)])}`;
   if (source.planText === null) {
     throw unusableRunbook([`  ${source.file} has no plan. To draft ${source.planFile}: ${command} --write`]);
   }
