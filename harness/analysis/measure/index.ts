@@ -7,6 +7,7 @@ export * from "./cluster.ts";
 export * from "./cluster-differences.ts";
 export * from "./dead-end.ts";
 export * from "./downtime.ts";
+export * from "./final-rejection.ts";
 export { MAX_HOLD_GAP_MS } from "./hold.ts";
 export * from "./hopeless-waits.ts";
 export * from "./known-commands.ts";

@@ -2,13 +2,15 @@
  * Restarts lost members on their old data, to check that they neither rejoin nor form a cluster. This phase runs near
  * the end of the drill because it can disrupt the cluster.
  */
+import { isRejectionFinal } from "../../analysis/measure/index.ts";
 import { startDataBytes } from "../../sandbox/cluster/index.ts";
 import { messageOf, redact } from "../../core/index.ts";
 import type { OldData, SetAsideData } from "../fault/index.ts";
-import type { OldDataAttempt, OldDataEntry } from "../../ledger/index.ts";
+import type { MemberStatus, OldDataAttempt, OldDataEntry } from "../../ledger/index.ts";
 import { statusesOf } from "../observe/context.ts";
 import {
   dataDirsOf,
+  initialMembersOf,
   moveDataBack,
   readProcessLog,
   setDataAside,
@@ -125,7 +127,10 @@ async function startLostMember(ctx: PhaseContext, node: ClusterNode): Promise<Re
   return { node, logStartOffset, replaced: {} };
 }
 
-/** Records how members restarted on pre-fault data behave, until each has exited or accepted a write, or time is up. */
+/**
+ * Records how members restarted on pre-fault data behave, until each has exited or accepted a write, the last one has been
+ * rejected for good, or time is up.
+ */
 async function observeOldMembers(ctx: PhaseContext, members: readonly RevivedMember[]): Promise<void> {
   const nodes = members.map(({ node }) => node);
   const { drill, ledger, run } = ctx;
@@ -138,7 +143,9 @@ async function observeOldMembers(ctx: PhaseContext, members: readonly RevivedMem
   let keepWatching = nodes.length > 0;
   while (keepWatching && run.clock.nowMs() < startedByMs + observeForMs) {
     await run.clock.sleep(POLL_EVERY_MS, run.signal);
-    const runningNodes = nodes.filter(({ machine, process }) => machine.isRunning(process));
+    const runningMembers = members.filter(({ node }) => isRunning(node));
+    // This is read first, so that a whole probe follows the rejection.
+    const rejectedNode = await findLoneRejectedNode(ctx, runningMembers);
 
     const sentAtMs = run.clock.nowMs();
     const [statuses, ...attempts] = await Promise.all([
@@ -148,10 +155,33 @@ async function observeOldMembers(ctx: PhaseContext, members: readonly RevivedMem
     ledger.record({ kind: "old-data-probe", atMs: run.clock.nowMs(), sentAtMs, statuses, attempts });
 
     const servingNodes = new Set(attempts.filter(({ write }) => write === "acknowledged").map(({ node }) => node));
-    keepWatching = runningNodes.some(({ name }) => !servingNodes.has(name));
+    const isRejected = rejectedNode !== undefined && isRejectedForGood(ctx, rejectedNode, statuses);
+    keepWatching = !isRejected && runningMembers.some(({ node }) => !servingNodes.has(node.name));
 
     if (run.clock.nowMs() < startedByMs && (await haveAllMetPeers(ctx, members))) startedByMs = run.clock.nowMs();
   }
+}
+
+function isRunning({ machine, process }: ClusterNode): boolean {
+  return machine.isRunning(process);
+}
+
+/** Undefined while several old members run, because they may form a majority although the others reject them. */
+async function findLoneRejectedNode(
+  ctx: PhaseContext,
+  [member, ...others]: readonly RevivedMember[],
+): Promise<ClusterNode | undefined> {
+  if (member === undefined || others.length > 0) return undefined;
+
+  const rejections = await rejectionsLoggedBy(ctx, member);
+  return rejections.length > 0 ? member.node : undefined;
+}
+
+function isRejectedForGood({ cluster }: PhaseContext, node: ClusterNode, statuses: readonly MemberStatus[]): boolean {
+  const otherNodes = cluster.nodes.filter((other) => other !== node && isRunning(other));
+  const otherStatuses = statuses.filter((status) => otherNodes.some(({ name }) => name === status.node));
+
+  return isRejectionFinal({ oldMemberCount: initialMembersOf(cluster).length, otherStatuses });
 }
 
 /** A member that has met its peers has finished reading its data. */
@@ -187,17 +217,17 @@ async function stopRevivedMember(ctx: PhaseContext, member: RevivedMember): Prom
   if (logStartOffset === null) return;
 
   const { machine, process } = node;
-  const isRunning = machine.isRunning(process);
+  const isStillRunning = isRunning(node);
   const rejections = await rejectionsLoggedBy(ctx, member);
   const refusals = rejections.slice(0, MAX_REJECTION_LOG_LINES).map((line) => redact(line).slice(0, MAX_LINE_LENGTH));
   const lines = await linesLoggedBy(member);
   const hasCrashedAtMessage = lines.some((line) => ctx.cluster.isBehindLeaderLogLine?.(line));
 
-  const detail = isRunning ? "it still runs" : "it has exited";
+  const detail = isStillRunning ? "it still runs" : "it has exited";
   record(ctx, node, {
     event: "ended",
     detail,
-    isRunning,
+    isRunning: isStillRunning,
     refusals,
     ...(hasCrashedAtMessage && { hasCrashedAtMessage }),
   });
