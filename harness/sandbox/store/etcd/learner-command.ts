@@ -31,6 +31,10 @@ export function configFileIn(directory: string): string {
   return `${directory}/etcd.conf.yml`;
 }
 
+export function dataDirIn(directory: string): string {
+  return `${directory}/data`;
+}
+
 /** The member's program, with all its settings and certificates, except for the learner's identity. */
 export function learnerInvocation(member: Invocation, learner: LearnerIdentity): Invocation {
   const [program = "etcd"] = member.command;
@@ -64,7 +68,7 @@ function ownSettingsOf(learner: LearnerIdentity): Readonly<Record<string, string
 
   return {
     name,
-    "data-dir": `${directory}/data`,
+    "data-dir": dataDirIn(directory),
     "listen-client-urls": onEveryAddress(clientUrl),
     "advertise-client-urls": clientUrl,
     "listen-peer-urls": onEveryAddress(peerUrl),

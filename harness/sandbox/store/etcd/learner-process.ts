@@ -1,7 +1,7 @@
 /** Runs a temporary learner beside a member, on that member's machine. */
-import { redact, shellQuote, type RunContext } from "../../../core/index.ts";
+import { redact, shellQuote, tryOr, type RunContext } from "../../../core/index.ts";
 import { runOn, type MachineDriver } from "../../machine/index.ts";
-import { configFileIn, type Invocation } from "./learner-command.ts";
+import { configFileIn, dataDirIn, type Invocation } from "./learner-command.ts";
 import { isFatalLogLine } from "./log.ts";
 
 /** Below the range from which Linux picks the ports of outgoing connections. */
@@ -21,6 +21,8 @@ export interface LearnerPlace extends AsyncDisposable {
 export interface LearnerProcess extends AsyncDisposable {
   /** The last fatal line of its log, or else the last line. Undefined while it runs. */
   lastWords(): string | undefined;
+  /** Whether it has received a snapshot from the leader. */
+  hasSnapshot(): boolean;
 }
 
 export async function reservePlace(machine: MachineDriver, { signal }: RunContext): Promise<LearnerPlace> {
@@ -82,6 +84,10 @@ export async function startLearnerProcess(machine: MachineDriver, options: Start
 
       const lines = log.trimEnd().split("\n");
       return redact(lines.findLast(isFatalLogLine) ?? lines.at(-1) ?? "").slice(0, MAX_LINE_LENGTH);
+    },
+    hasSnapshot: () => {
+      const files = tryOr(() => machine.disk.list(`${dataDirIn(directory)}/member/snap`), []);
+      return files.some((name) => name.endsWith(".snap"));
     },
     [Symbol.asyncDispose]: async () => {
       stopController.abort();

@@ -22,6 +22,12 @@ const POLL_TIMEOUT_MS = 1000;
 /** gRPC's code for "unhealthy cluster", which etcd answers for 5 s after a member has connected. */
 const UNAVAILABLE = 14;
 
+/** After it has installed a small snapshot, a learner answers in a tenth of this time, or else only after 7 s. */
+const SILENT_AFTER_SNAPSHOT_MS = 200;
+/** With more data, a fresh learner would take longer than the wait for a silent one. */
+const MAX_BYTES_FOR_FRESH_LEARNER = 16e6;
+const MAX_FRESH_LEARNERS = 5;
+
 const MEMBER_ADD_RESPONSE = z.object({ member: z.object({ ID: z.string() }) });
 
 /** How the harness reaches the member, and a learner on the same machine. */
@@ -31,9 +37,29 @@ interface Connections {
   readonly run: RunContext;
 }
 
-/** @throws if the learner cannot be added, does not catch up in time, or cannot be read or removed. */
+/**
+ * A new member serves no client until it has applied its own announcement. About every second time, the leader's snapshot
+ * already holds that entry, and the member repeats it only after 7 s (server/etcdserver/server.go, publishV3). It is
+ * quicker to replace such a learner. A restart would be quicker still, but would test more than a join.
+ * @throws if the learner cannot be added, does not catch up in time, or cannot be read or removed.
+ */
 export async function compareWithLearner(options: NewMemberOptions, connections: Connections): Promise<KeyComparison> {
-  const { node, start, withinMs } = options;
+  const statuses = await options.statuses();
+  const isSmall = statuses.every(({ dataBytes = 0 }) => dataBytes <= MAX_BYTES_FOR_FRESH_LEARNER);
+
+  for (let replacedCount = 0; ; replacedCount++) {
+    const mayReplace = isSmall && replacedCount < MAX_FRESH_LEARNERS;
+    const comparison = await tryLearner({ ...options, mayReplace }, connections);
+    if (comparison !== undefined) return comparison;
+  }
+}
+
+/** Undefined if the learner stays silent after its snapshot, and may be replaced. */
+async function tryLearner(
+  options: NewMemberOptions & Pick<MarkerWait, "mayReplace">,
+  connections: Connections,
+): Promise<KeyComparison | undefined> {
+  const { mayReplace, node, start, withinMs } = options;
   const { openChannel, run } = connections;
 
   using member = openChannel(connections.clientUrl);
@@ -62,7 +88,8 @@ export async function compareWithLearner(options: NewMemberOptions, connections:
   await using process = await startLearnerProcess(node.machine, processOptions);
 
   using learner = openChannel(clientUrl);
-  const revisionOnLearner = await awaitMarker(learner, process, { run, withinMs });
+  const revisionOnLearner = await awaitMarker(learner, process, { mayReplace, run, withinMs });
+  if (revisionOnLearner === undefined) return undefined;
 
   // Other clients may still write. Each side is read at its own revision of the marker, since those can differ.
   const [expected, found] = await Promise.all([
@@ -75,6 +102,11 @@ export async function compareWithLearner(options: NewMemberOptions, connections:
 interface Wait {
   readonly run: RunContext;
   readonly withinMs: number;
+}
+
+interface MarkerWait extends Wait {
+  /** Whether to give up on a learner that stays silent after its snapshot. */
+  readonly mayReplace: boolean;
 }
 
 /** A last write, which shows that the learner has caught up. */
@@ -121,19 +153,30 @@ async function awaitListedByAll(
   await waitUntil(run, withinMs, isListedByAll, POLL_EVERY_MS);
 }
 
-/** @returns the revision that the marker has on the learner. */
-async function awaitMarker(learner: Channel, process: LearnerProcess, { run, withinMs }: Wait): Promise<string> {
+/** @returns the revision that the marker has on the learner. Undefined if the learner is to be replaced. */
+async function awaitMarker(
+  learner: Channel,
+  process: LearnerProcess,
+  { mayReplace, run, withinMs }: MarkerWait,
+): Promise<string | undefined> {
+  // A learner holds the request until it serves.
+  const timeoutMs = mayReplace ? SILENT_AFTER_SNAPSHOT_MS : POLL_TIMEOUT_MS;
   let revision: string | undefined;
+  let isSilent = false;
 
   const hasEnded = async (): Promise<boolean> => {
-    const reply = await learner.call(RPC.range, { key: markerKeyOf(run), serializable: true }, POLL_TIMEOUT_MS);
+    const hadSnapshot = mayReplace && process.hasSnapshot();
+    const reply = await learner.call(RPC.range, { key: markerKeyOf(run), serializable: true }, timeoutMs);
     revision = parseReply(RANGE_RESPONSE, reply)?.kvs[0]?.mod_revision;
-    return revision !== undefined || process.lastWords() !== undefined;
+    isSilent = hadSnapshot && reply.kind === "deadline";
+    return revision !== undefined || isSilent || process.lastWords() !== undefined;
   };
   await waitUntil(run, withinMs, hasEnded, POLL_EVERY_MS);
   if (revision !== undefined) return revision;
 
   const lastWords = process.lastWords();
+  if (isSilent && lastWords === undefined) return undefined;
+
   throw new Error(
     lastWords === undefined ? `it did not catch up within ${formatMs(withinMs)}` : `it exited: ${lastWords}`,
   );
