@@ -78,6 +78,22 @@ const BOOT_UNITS_BY_TARGET = {
   "multi-user.target": ["ssh.service"],
 };
 
+/**
+ * These look for disks, consoles and kernel arguments, which a machine doesn't have. systemd would start each one at
+ * every boot and every `daemon-reload`. A link to /dev/null masks one (systemd.generator(7)).
+ */
+const IDLE_GENERATORS = [
+  "systemd-cryptsetup-generator",
+  "systemd-debug-generator",
+  "systemd-getty-generator",
+  "systemd-gpt-auto-generator",
+  "systemd-hibernate-resume-generator",
+  "systemd-integritysetup-generator",
+  "systemd-run-generator",
+  "systemd-system-update-generator",
+  "systemd-veritysetup-generator",
+];
+
 /** Whether a service is part of the operating system. */
 export function isSystemService(service: string): boolean {
   return /^(systemd-.*|ldconfig|dbus(-broker)?|ssh|sshd(-keygen.*)?|sessions|docker|drillbook-stub.*)$/.test(service);
@@ -156,6 +172,9 @@ async function createLinks(disk: Disk): Promise<void> {
     for (const unit of units) {
       await disk.symlink(`/lib/systemd/system/${unit}`, `/etc/systemd/system/${target}.wants/${unit}`);
     }
+  }
+  for (const generator of IDLE_GENERATORS) {
+    await disk.symlink("/dev/null", `/etc/systemd/system-generators/${generator}`);
   }
 }
 
