@@ -9,19 +9,23 @@ import { benchApplicationStart } from "./bench/application-start.ts";
 import { benchInspect } from "./bench/inspecting.ts";
 import { benchJudging } from "./bench/judging.ts";
 import { benchKind, ONE_CONTROL_PLANE, THREE_CONTROL_PLANES } from "./bench/kind.ts";
-import { benchOverhead } from "./bench/overhead.ts";
 import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
 import { benchSize } from "./bench/size.ts";
 import { benchTracing } from "./bench/tracing.ts";
+import { benchRto, benchTutorial } from "./bench/tutorial.ts";
 import { publishFigures } from "./bench/publish.ts";
 import { parseScriptOptions } from "./script-options.ts";
 
-const BENCHMARKS: Readonly<Record<string, (folder: string, rounds: number) => Promise<readonly string[]>>> = {
+/** @returns the rows of its table. */
+type Benchmark = (folder: string, rounds: number) => Promise<readonly string[]>;
+
+const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   judge: benchJudging,
   append: benchAppend,
   k6: benchK6,
-  overhead: async (folder, rounds) => benchOverhead(options.baseline, folder, rounds),
+  tutorial: withBaseline(benchTutorial),
+  rto: withBaseline(benchRto),
   recovery: benchRecovery,
   size: async (folder, rounds) => benchSize(options.baseline, folder, rounds),
   tracing: benchTracing,
@@ -37,10 +41,12 @@ const MIN_ROUNDS = 5;
 const USAGE = `Usage: npm run bench -- [--only ${Object.keys(BENCHMARKS).join(",")}] [--rounds 10] [--baseline CLONE] [--write]`;
 const DEFAULTS = { rounds: "10", only: Object.keys(BENCHMARKS).join(","), baseline: "" };
 const options = parseScriptOptions(USAGE, DEFAULTS, ["write"]);
-const rounds = Math.max(1, Math.floor(Number(options.rounds)));
+const roundCount = Math.max(1, Math.floor(Number(options.rounds)));
 const publishes = options.write;
-if (!Number.isFinite(rounds)) throw new Error("--rounds needs a number");
-if (publishes && rounds < MIN_ROUNDS) throw new Error(`medians of fewer than ${MIN_ROUNDS} rounds are not published`);
+if (!Number.isFinite(roundCount)) throw new Error("--rounds needs a number");
+if (publishes && roundCount < MIN_ROUNDS) {
+  throw new Error(`medians of fewer than ${MIN_ROUNDS} rounds are not published`);
+}
 
 for (const name of options.only.split(",")) {
   const benchmark = BENCHMARKS[name];
@@ -49,11 +55,21 @@ for (const name of options.only.split(",")) {
   }
 
   await using folder = await mkdtempDisposable(join(tmpdir(), "drillbook-bench-"));
-  const caption = `Medians of ${rounds} rounds (lowest to highest), Node ${process.versions.node}, ${cpus().length} processors.`;
-  const rows = await benchmark(folder.path, rounds);
+  const caption = `Medians of ${roundCount} rounds (lowest to highest), Node ${process.versions.node}, ${cpus().length} processors.`;
+  const rows = await benchmark(folder.path, roundCount);
   if (rows.length === 0) continue;
 
   const text = [caption, "", "| figure | measured | aim | |", "|---|---|---|---|", ...rows].join("\n");
   console.log(`\n${text}\n`);
   if (publishes) await publishFigures(`bench-${name}`, text);
+}
+
+/** Skips a comparison if no clone is there to compare with. */
+function withBaseline(compare: (baseline: string, ...args: Parameters<Benchmark>) => ReturnType<Benchmark>): Benchmark {
+  return async (folder, rounds) => {
+    if (options.baseline !== "") return compare(options.baseline, folder, rounds);
+
+    console.log("Skipped a comparison. To run it, pass a clone of 0.8.0 with --baseline.");
+    return [];
+  };
 }
