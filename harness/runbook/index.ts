@@ -3,9 +3,10 @@ export {
   defaultPlanPath,
   download,
   NotCachedError,
-  outputNameOf,
+  namesWorkingDirectory,
   parsePlan,
   readSource,
+  savedValuesOf,
   type Entry,
   type PinnedUrl,
   type RunbookSource,
@@ -20,6 +21,7 @@ export type { PlannedCommand } from "./plan/planned-command.ts";
 export { ignoredLinesOf, unskippedBlocks, type RunbookText } from "./plan/skipped-text.ts";
 export { withScriptInlined } from "./plan/step-script.ts";
 export { ETCDCTL_VARIABLES, earlyStartLinesOf, isInVariant, runbookFromPlan, takesBackup } from "./plan/steps.ts";
+export { workstationFolderOf } from "./plan/working-directory.ts";
 export { mappedHostsOf } from "./plan/mapped-hosts.ts";
 export { writtenCommandsOf, type WrittenCommand } from "./plan/written-commands.ts";
 export { describeMachines, expandMachineNames, machineNames, type RunEnv } from "./plan/values.ts";

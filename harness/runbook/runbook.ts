@@ -4,7 +4,7 @@ import type { BoundCode, OpenCode } from "./code/runner.ts";
 import type { Snippet } from "./commands/snippet.ts";
 import type { PartOptions, StepListener } from "./execute/execute-options.ts";
 import type { LocatedDependency } from "./dependencies/dependency.ts";
-import type { PlanFile } from "./plan/plan-file.ts";
+import type { PlanFile, SavedValue } from "./plan/plan-file.ts";
 
 /** A runbook with its steps. */
 export interface Runbook extends Omit<RunbookRecord, "redactions">, StepListener {
@@ -66,8 +66,14 @@ export interface RunbookStep extends Pick<
   readonly inTurn?: number;
   /** The step's last line of output names the cluster that later steps run on. */
   readonly namesCluster: boolean;
-  /** Set if the step saves its output under a name. `printScript` fetches that output from the step's shell. */
-  readonly savedOutput?: { readonly name: string; readonly pattern?: string; readonly printScript: string };
+  /** Set if the step saves values from its output. */
+  readonly savedOutput?: {
+    readonly values: readonly SavedValue[];
+    /** Whether the command runs on several machines, each of which keeps its own values. */
+    readonly isPerMachine: boolean;
+    /** Fetches the output from the step's shell. */
+    readonly printScript: string;
+  };
   /** The names of the saved outputs that `text` has as `{{NAME}}`. */
   readonly usedOutputs?: readonly string[];
   /** The names of the plan's `secrets` that `text` has as `{{NAME}}`. */

@@ -5,7 +5,7 @@ import {
   describeMachines,
   earlyStartLinesOf,
   blocksOf,
-  outputNameOf,
+  savedValuesOf,
   stripMarkup,
   type Block,
   type Plan,
@@ -19,9 +19,11 @@ import type { Numbered } from "./changes.ts";
 const INDENT = " ".repeat(7);
 
 /** The machine, followed by the first and the last word of each login, such as `n1 > ssh n2`. */
-function withLogins(machine: string, { shells }: PlannedCommand): string {
+function withLogins(machine: string, { entry, shells }: PlannedCommand): string {
+  const directory =
+    entry.workingDirectory === undefined ? "" : ` (the workstation starts in ${entry.workingDirectory})`;
   const logins = shells.map((shell) => shell.replace(/^(\S+) .* /, "$1 "));
-  return [machine, ...logins].join(" > ");
+  return [machine + directory, ...logins].join(" > ");
 }
 
 function machineLabelOf(planned: PlannedCommand): string {
@@ -39,8 +41,10 @@ function commandOf({ block, command, entry, how, quote }: PlannedCommand): strin
   for (const field of ["parallel", "expect", "if", "timeout", "retry"] as const) {
     if (entry[field] !== undefined) marks.push(`${field}: ${entry[field]}`);
   }
-  if (entry.saveOutput !== undefined) marks.push(`saves its output as {{${outputNameOf(entry)}}}`);
-  if (typeof entry.saveOutput === "object") marks.push(`pattern: ${entry.saveOutput.pattern}`);
+  for (const { name, pattern } of savedValuesOf(entry)) {
+    marks.push(`saves its output as {{${name}}}`);
+    if (pattern !== undefined) marks.push(`pattern: ${pattern}`);
+  }
   if (entry.mayFail === true) marks.push("may fail");
   if (entry.readOnly === true) marks.push("read-only");
 

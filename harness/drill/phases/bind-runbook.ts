@@ -16,6 +16,7 @@ import {
   runbookFromPlan,
   stepsOf,
   takesBackup,
+  workstationFolderOf,
   type Plan,
   restoresPreparedData,
   type PlannedCommand,
@@ -126,7 +127,7 @@ export function bindRunbook(
     : null;
 
   return {
-    runbook: { ...runbook, workstationFolder: drill.trackedFiles?.destination },
+    runbook: { ...runbook, workstationFolder: workstationFolderOf(source, env) },
     snippets: plan.snippets,
     drill: {
       ...drill,

@@ -127,7 +127,7 @@ export class FailedStepDependencies {
 
   #failureContext(): Parameters<typeof failureOf>[1] {
     const { contents, inventory, runbook, site } = this.#options;
-    const workingFolders = ["/root", site?.repositoryPath ?? DEFAULT_REPOSITORY_PATH];
+    const workingFolders = ["/root", runbook.workstationFolder ?? site?.repositoryPath ?? DEFAULT_REPOSITORY_PATH];
     const folders = [...workingFolders, ...(runbook.code ?? []).map((code) => folderOf(code))];
 
     const readScripts = (path: string): readonly string[] => {

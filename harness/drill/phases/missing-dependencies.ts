@@ -91,10 +91,10 @@ export class DependencyWatch {
    * @throws DrillError `environment` if anything is certainly missing. The ledger then has it all.
    */
   async checkMachines(ask: typeof surveyMachines = surveyMachines): Promise<void> {
-    const { dependencies = [], snippets = [] } = this.#runbook;
+    const { dependencies = [], snippets = [], workstationFolder } = this.#runbook;
     const { drill, run, substrate } = this.#ctx;
     const sharesHostPrograms = substrate.engine === null && drill.platform.site?.baseImage === undefined;
-    const platform = { ...drill.platform, sharesHostPrograms };
+    const platform = { ...drill.platform, sharesHostPrograms, workstationFolder };
     const limits = { signal: run.signal, timeoutMs: SURVEY_TIMEOUT_MS };
 
     const files = listLiteralPaths(snippets).map((name): Dependency => ({ kind: "file", name }));

@@ -1,18 +1,21 @@
 /** What a drill takes from the user's repository for its site: the tracked files, `install` and `setup`. */
 import { badInput } from "../../core/index.ts";
-import { loadCode, trackedFilesOf } from "../../runbook/index.ts";
+import { formOf, loadCode, namesWorkingDirectory, trackedFilesOf } from "../../runbook/index.ts";
 import { loadInstaller } from "./bind-code.ts";
 import type { Drill } from "./drill.ts";
 
 /**
- * Adds the tracked files to a drill that has the user's site or an application, and loads the site's code.
+ * Adds the tracked files to a drill that has the user's site, an application or a plan with a working directory, and
+ * loads the site's code.
  * @throws DrillError `usage` for a mistake in any of them.
  */
 export function withSiteFiles(drill: Drill, runbookFile: string, formatPath: (path: string) => string): Drill {
   const site = drill.platform.site?.folder === undefined ? undefined : drill.platform.site;
 
   // With allowOutside, only a site can say which files are safe to copy.
-  const getsFiles = site !== undefined || (drill.application !== undefined && drill.allowOutside !== true);
+  const isForApplication = drill.application !== undefined && drill.allowOutside !== true;
+  const getsFiles =
+    site !== undefined || isForApplication || (formOf(runbookFile) === null && namesWorkingDirectory(runbookFile));
   const ownFile = site?.install === undefined ? runbookFile : (drill.file ?? runbookFile);
   const trackedFiles = getsFiles ? trackedFilesOf(site, ownFile, drill.allowOutside) : undefined;
 

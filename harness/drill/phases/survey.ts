@@ -22,6 +22,8 @@ const SHARED_DIRECTORIES = ["/usr/bin", "/usr/sbin", "/bin", "/sbin"];
 interface SurveyedPlatform extends Pick<Platform, "files" | "site"> {
   /** Whether the machines have the /usr of the computer that runs the drill, as they do without Docker. */
   readonly sharesHostPrograms: boolean;
+  /** Where the workstation's shell starts. Default: in its copy of the repository. */
+  readonly workstationFolder?: string | undefined;
 }
 
 /** What one machine had at one moment. */
@@ -82,7 +84,7 @@ export async function surveyMachines(
   const trees = LISTED_FOLDERS.map((folder) => `tree:${folder}`);
   const questions = unique([...needs.flatMap(questionsAbout), ...directories, ...trees]);
   const command = commandFromFile(SCRIPT, {
-    args: [site?.repositoryPath ?? DEFAULT_REPOSITORY_PATH, ...questions],
+    args: [platform.workstationFolder ?? site?.repositoryPath ?? DEFAULT_REPOSITORY_PATH, ...questions],
     variables: { IGNORED_PATHS: hostClientsOn(platform).join(":") },
   });
   // With Docker, a name server knows the machines.

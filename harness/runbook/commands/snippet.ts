@@ -16,7 +16,7 @@ export interface Snippet {
   readonly mayFail?: boolean;
   /** Set if it does more than its calls show, as a function does. */
   readonly isOpaque?: boolean;
-  /** Whether the drill copies a file to this path, which is relative to the snippet's working directory. */
+  /** Whether the drill copies a file to this path, which starts in the working directory. In Markdown, it may be absolute. */
   readonly hasFile?: ((path: string) => boolean) | undefined;
   /** The files beside it that it may source. Their calls are in an earlier snippet. */
   readonly parts?: readonly string[];

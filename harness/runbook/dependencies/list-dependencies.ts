@@ -114,7 +114,7 @@ function isMet(
   const { repositoryPath = DEFAULT_REPOSITORY_PATH } = env;
   if (name.startsWith(`${repositoryPath}/`)) {
     // Code gets there only when it starts.
-    if (snippet.form === "code" || snippet.hasFile?.(posix.relative(repositoryPath, name)) === true) return true;
+    if (snippet.form === "code" || snippet.hasFile?.(name) === true) return true;
   }
 
   // Code that looks for a program has a fallback if it is missing.

@@ -184,5 +184,8 @@ test.each([
 
 test("fails a step whose value was not saved", async () => {
   const [entry] = await executeWithOutput("echo <value>", "true");
-  expect(entry).toMatchObject({ exitCode: 127, outputTail: "drillbook: no earlier step has saved $VALUE.\n" });
+  expect(entry).toMatchObject({
+    exitCode: 127,
+    outputTail: "drillbook: no earlier step has saved $VALUE for this machine.\n",
+  });
 });

@@ -265,7 +265,7 @@ async function runStep(
     const signal = AbortSignal.any([run.signal, cancellation]);
     const limits = { timeoutMs: step.timeoutMs, signal, output: output.write, onJobs, printError: output.writeStderr };
     const expanded = { ...step, text: expandVariables(step.text, environment) };
-    const attempts = withRetries(step, run, async () => runWithSavedOutputs(expanded, session, limits, run));
+    const attempts = withRetries(step, run, async () => runWithSavedOutputs(expanded, { name, session }, limits, run));
 
     ({ result, retries } = await attempts.catch((error: unknown) => {
       if (!cancellation.aborted) throw error;

@@ -12,7 +12,10 @@ type StepLimits = Limits & {
 };
 type SavedOutput = NonNullable<RunbookStep["savedOutput"]>;
 
-/** What a step's stdout offers as its value. */
+/** The values of one name, by the machine whose steps get them. */
+type ValuesByMachine = Map<string | typeof EVERY_MACHINE, string>;
+
+/** What a step's stdout offers as one of its values. */
 interface Selection {
   /** The texts that may be the value, and so must be kept secret. */
   readonly candidates: readonly string[];
@@ -38,78 +41,103 @@ const HIDDEN_OUTPUT = "[secret left out: saved output]";
 const CANNOT_RUN: BlockResult = { status: "ran", exitCode: 127 };
 const FAILED: BlockResult = { status: "ran", exitCode: 1 };
 
+const EVERY_MACHINE = Symbol("every machine");
+
 /** The values outlive the shells, so that the recovery can use what a step printed before the fault. */
-const valuesByRun = new WeakMap<RunContext, Map<string, string>>();
+const valuesByRun = new WeakMap<RunContext, Map<string, ValuesByMachine>>();
 
 /** Runs a step's script once, with the secrets and saved values that it uses, and saves its own output if the plan says so. */
 export async function runWithSavedOutputs(
   { savedOutput, text, usedOutputs = [], usedSecrets = [] }: RunbookStep,
-  session: ShellSession,
+  { name: machine, session }: { readonly name: string; readonly session: ShellSession },
   limits: StepLimits,
   run: RunContext,
 ): Promise<BlockResult> {
-  const values = valuesByRun.get(run) ?? new Map<string, string>();
+  const values = valuesByRun.get(run) ?? new Map<string, ValuesByMachine>();
   valuesByRun.set(run, values);
   const print = (line: string): void => limits.output(Buffer.from(`${line}\n`));
   const printError = (message: string): void => limits.printError(Buffer.from(`drillbook: ${message}\n`));
 
-  let script = text;
-  for (const name of usedSecrets) script = script.replaceAll(`{{${name}}}`, process.env[name] ?? "");
+  let script = withSecrets(text, usedSecrets);
   for (const name of usedOutputs) {
-    const value = values.get(name);
+    const value = valueFor(machine, values.get(name));
     if (value === undefined) {
-      printError(`no earlier step has saved $${name}.`);
+      printError(`no earlier step has saved $${name} for this machine.`);
       return CANNOT_RUN;
     }
     script = script.replaceAll(`{{${name}}}`, value);
   }
   if (savedOutput === undefined) return session.run(script, limits);
 
-  const { name } = savedOutput;
-  values.delete(name);
+  const owner = savedOutput.isPerMachine ? machine : EVERY_MACHINE;
+  forgetEarlierValues(values, savedOutput, machine);
 
-  const { result, selection, stdout } = await runCapturing(script, savedOutput, session, limits);
+  const { result, selections, stdout } = await runCapturing(script, savedOutput, session, limits);
   if (result.status !== "ran" || result.exitCode !== 0) {
     // Some programs explain their failure on stdout.
-    for (const line of linesOf(stdout)) {
-      const mayHoldValue = PLAIN_WORD.test(line) || selection.candidates.some((word) => isValueIn(line, word));
-      print(mayHoldValue ? HIDDEN_OUTPUT : line);
-    }
+    for (const line of linesOf(stdout)) print(mayHoldValue(line, selections) ? HIDDEN_OUTPUT : line);
     return result;
   }
 
-  if (selection.problem !== undefined) {
-    printError(`cannot save $${name}, because ${selection.problem}`);
-    return FAILED;
-  }
+  const unusable = [...selections].filter(([, { problem }]) => problem !== undefined);
+  for (const [name, { problem }] of unusable) printError(`cannot save $${name}, because ${problem}`);
+  if (unusable.length > 0) return FAILED;
 
-  values.set(name, selection.candidates[0] ?? "");
+  for (const [name, { candidates }] of selections) values.get(name)?.set(owner, candidates[0] ?? "");
   print(HIDDEN_OUTPUT);
   return result;
 }
 
-function isValueIn(line: string, candidate: string): boolean {
-  return PLAIN_WORD.test(candidate) && line.includes(candidate);
+function valueFor(machine: string, values: ValuesByMachine | undefined): string | undefined {
+  return values?.get(machine) ?? values?.get(EVERY_MACHINE);
 }
 
-/** Holds stderr back until the value is known as a secret, since a warning or a trace may repeat it. */
+function withSecrets(text: string, names: readonly string[]): string {
+  let script = text;
+  for (const name of names) script = script.replaceAll(`{{${name}}}`, process.env[name] ?? "");
+  return script;
+}
+
+/** A step that fails must not leave an older value for the steps that would have got its own. */
+function forgetEarlierValues(values: Map<string, ValuesByMachine>, saved: SavedOutput, machine: string): void {
+  for (const { name } of saved.values) {
+    const ofOtherMachines = [...(values.get(name) ?? [])].filter(([key]) => key !== machine && key !== EVERY_MACHINE);
+    values.set(name, new Map(saved.isPerMachine ? ofOtherMachines : []));
+  }
+}
+
+function mayHoldValue(line: string, selections: Capture["selections"]): boolean {
+  const candidates = [...selections.values()].flatMap((selection) => selection.candidates);
+  return PLAIN_WORD.test(line) || candidates.some((word) => PLAIN_WORD.test(word) && line.includes(word));
+}
+
+interface Capture {
+  readonly result: BlockResult;
+  readonly stdout: Buffer | undefined;
+  /** By the name of the value. */
+  readonly selections: ReadonlyMap<string, Selection>;
+}
+
+/** Holds stderr back until the values are known as secrets, since a warning or a trace may repeat them. */
 async function runCapturing(
   script: string,
-  { pattern, printScript }: SavedOutput,
+  { printScript, values }: SavedOutput,
   session: ShellSession,
   limits: Limits,
-): Promise<{ readonly result: BlockResult; readonly selection: Selection; readonly stdout: Buffer | undefined }> {
+): Promise<Capture> {
   const stderr: Buffer[] = [];
 
   try {
     const result = await session.run(script, { ...limits, output: collectInto(stderr) });
     const stdout = result.status === "ran" ? await readStdout(printScript, session, limits) : undefined;
-    const selection = selectValue(stdout, pattern);
+    const selections = new Map(values.map(({ name, pattern }) => [name, selectValue(stdout, pattern)]));
 
     const isSuccess = result.status === "ran" && result.exitCode === 0;
-    const secrets = selection.candidates.filter((candidate) => isSuccess || PLAIN_WORD.test(candidate));
-    runSecrets.add(secrets.slice(0, MAX_SECRET_CANDIDATES));
-    return { result, selection, stdout };
+    for (const { candidates } of selections.values()) {
+      const secrets = candidates.filter((candidate) => isSuccess || PLAIN_WORD.test(candidate));
+      runSecrets.add(secrets.slice(0, MAX_SECRET_CANDIDATES));
+    }
+    return { result, selections, stdout };
   } finally {
     limits.output(Buffer.concat(stderr));
   }

@@ -13,6 +13,7 @@ import { WORKSTATION_ROLE } from "../runbook.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { planScriptOf } from "./step-script.ts";
 import type { RunEnv } from "./values.ts";
+import { isTrackedFile } from "./working-directory.ts";
 
 type Answer = Pick<Question, "fix" | "topic">;
 
@@ -47,7 +48,7 @@ export function snippetOf(planned: PlannedCommand, source: RunbookSource, env: R
   const calls = callsIn({ text, line }).map((call) => ({ ...call, isReached: true }));
   const machine = isMachineKnown ? on : undefined;
   const isOnWorkstation = on === WORKSTATION_ROLE && !shells.some((opener) => opener.startsWith("ssh "));
-  const isTracked = (path: string): boolean => isOnWorkstation && env?.trackedPaths?.includes(path) === true;
+  const isTracked = (path: string): boolean => isOnWorkstation && env !== null && isTrackedFile(path, source, env);
   const hasFile = (path: string): boolean => isTracked(path) || path === planScriptOf(planned, source)?.path;
   const isSnapshot = planned.entry.snapshot !== undefined;
 

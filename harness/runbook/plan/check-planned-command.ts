@@ -7,6 +7,7 @@ import { programOf, type ProgramCall } from "../commands/list-calls.ts";
 import { usesSnapshot } from "../commands/snapshots.ts";
 import { parseCommand, PLACEHOLDER } from "../commands/split.ts";
 import { definesAlias, isDeleting, runsScript } from "../commands/traits.ts";
+import { blanksIn } from "./blanks.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import { ask, type QuestionLocation, type Question } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
@@ -29,6 +30,7 @@ export interface CommandInContext {
 
 export function* checkPlannedCommand(inContext: CommandInContext, env: RunEnv | null): Iterable<Question> {
   yield* checkPlaceholders(inContext, env);
+  yield* checkBlanks(inContext);
   yield* checkVariables(inContext, env);
   yield* checkEntry(inContext);
 
@@ -54,6 +56,14 @@ function* checkPlaceholders(inContext: CommandInContext, env: RunEnv | null): It
     } else if (!Object.hasOwn(source.plan.values ?? {}, placeholder)) {
       yield ask("placeholder", location, { subject: placeholder });
     }
+  }
+}
+
+function* checkBlanks({ location, snippet, source, written }: CommandInContext): Iterable<Question> {
+  for (const subject of snippet.calls.flatMap(blanksIn)) {
+    // A blank that the command did not have before is part of a value.
+    const isOpen = written.includes(subject) && !Object.hasOwn(source.plan.values ?? {}, subject);
+    if (isOpen) yield ask("placeholder", location, { subject });
   }
 }
 

@@ -10,11 +10,14 @@ function planFor({ prints = "mint", uses = "enroll <token>", first = {}, second 
     { block: prints, on: "n1", saveOutput: "TOKEN", ...first },
     { block: uses, on: "n2", ...second },
   ];
-  return resolvePlan(sourceOf(text, { values: { "<token>": "$TOKEN", ...values }, steps }), ENV);
+  const token = text.includes("<token>") ? { "<token>": "$TOKEN" } : {};
+  return resolvePlan(sourceOf(text, { values: { ...token, ...values }, steps }), ENV);
 }
 
 test.each([
   [{}, "enroll {{TOKEN}}"],
+  [{ first: { on: "each member" } }, "enroll {{TOKEN}}"],
+  [{ first: { saveOutput: ["A", "TOKEN"].map((name) => ({ name, pattern: "a" })) } }, "enroll {{TOKEN}}"],
   [{ uses: "enroll $TOKEN", values: { TOKEN: "$TOKEN" } }, 'TOKEN="{{TOKEN}}"; enroll $TOKEN'],
   [{ second: { run: "enroll $TOKEN" }, values: { TOKEN: "$TOKEN" } }, "enroll {{TOKEN}}"],
   [{ first: { saveOutput: "POD_NAME" }, values: { "<token>": "${POD_NAME}" } }, "enroll {{POD_NAME}}"],
@@ -29,11 +32,11 @@ test.each([
 test.each([
   ["output-not-saved", { prints: "mint <token>" }],
   ["output-not-saved", { second: { parallel: "with previous" } }],
-  ["output-of-several-machines", { first: { on: "each member" } }],
+  ["output-of-other-machines", { first: { on: "each member" }, second: { on: "workstation" } }],
   ["output-of-shell", { prints: "ssh n2" }],
   ["output-with-exit-code", { prints: "echo $?" }],
   ["output-with-other-field", { first: { mayFail: true } }],
-  ["output-name-taken", { first: { saveOutput: "N1_NAME" }, uses: "enroll" }],
+  ["output-name-taken", { first: { saveOutput: "N1_NAME" }, values: { "<token>": "a" } }],
   ["output-as-command", { uses: "sudo <token> --control-plane" }],
   ["output-as-command", { uses: "ssh n1 '<token>'" }],
   ["output-as-command", { uses: 'eval "<token>"' }],

@@ -1,12 +1,20 @@
-/** Checks that each `saveOutput` gives one value, and that commands use it only afterwards and only as data. */
+/** Checks that each `saveOutput` can give its values, and that commands use them only afterwards and only as data. */
 import { callsIn, programOf } from "../commands/list-calls.ts";
 import { shellsAfter } from "../commands/shells.ts";
+import { WORKSTATION_ROLE } from "../runbook.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
-import { outputNameOf } from "./plan-file.ts";
+import { savedValuesOf } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { ask, locationIn, type Question } from "./question.ts";
 import { readsExitCode } from "./steps.ts";
-import { isSetByDrill, isSetByShell, runsOnSeveral, hiddenValuesIn, type RunEnv } from "./values.ts";
+import {
+  expandMachineNames,
+  isSetByDrill,
+  isSetByShell,
+  runsOnSeveral,
+  hiddenValuesIn,
+  type RunEnv,
+} from "./values.ts";
 
 /** Lists the mistakes in how one command saves its output, or uses that of another. */
 export function* checkSavedOutputs(inContext: CommandInContext, env: RunEnv | null): Iterable<Question> {
@@ -14,32 +22,51 @@ export function* checkSavedOutputs(inContext: CommandInContext, env: RunEnv | nu
   yield* checkSaving(inContext, env);
 
   // The two commands become one step, so their outputs cannot be told apart.
-  const joinedName = outputNameOf(planned.entry) ?? outputNameOf(earlier.at(-1)?.entry ?? {});
-  if (joinedName !== undefined && readsExitCode(planned)) {
-    yield ask("output-with-exit-code", location, { name: joinedName });
+  const [joined] = [...savedValuesOf(planned.entry), ...savedValuesOf(earlier.at(-1)?.entry ?? {})];
+  if (joined !== undefined && readsExitCode(planned)) {
+    yield ask("output-with-exit-code", location, { name: joined.name });
   }
 
   for (const name of hiddenValuesIn(planned.command, source)) {
-    const isSaved = endedBefore(planned, earlier).some(({ entry }) => outputNameOf(entry) === name);
-    if (!isSaved && !source.plan.secrets?.includes(name)) yield ask("output-not-saved", location, { name });
+    const savesIt = ({ entry }: PlannedCommand): boolean => savedValuesOf(entry).some((saved) => saved.name === name);
+    const saver = endedBefore(planned, earlier).findLast(savesIt);
+
+    if (saver === undefined && !source.plan.secrets?.includes(name)) yield ask("output-not-saved", location, { name });
+    if (saver !== undefined && env !== null && !isSavedForAll(planned, saver, env)) {
+      yield ask("output-of-other-machines", location, { name, machines: saver.on ?? "" });
+    }
     if (runsAsCommand(name, planned)) yield ask("output-as-command", location, { name });
   }
 }
 
 function* checkSaving({ planned, source }: CommandInContext, env: RunEnv | null): Iterable<Question> {
   const { expect, mayFail, namesCluster, snapshot } = planned.entry;
-  const name = outputNameOf(planned.entry);
+  const names = savedValuesOf(planned.entry).map((saved) => saved.name);
+  const [name] = names;
   if (name === undefined) return;
 
   const location = locationIn(source, planned.commandPath ?? planned.path);
-  if (runsOnSeveral(planned, env)) yield ask("output-of-several-machines", location, { name });
+  const isTaken = (other: string): boolean =>
+    isSetByShell(other) || isSetByDrill(other, env) || source.plan.secrets?.includes(other) === true;
 
-  const isNameTaken = isSetByShell(name) || isSetByDrill(name, env) || source.plan.secrets?.includes(name);
-  if (isNameTaken) yield ask("output-name-taken", location, { name });
+  for (const taken of names.filter(isTaken)) yield ask("output-name-taken", location, { name: taken });
   if (shellsAfter(planned).length !== planned.shells.length) yield ask("output-of-shell", location, { name });
 
   const hasConflict = mayFail === true || expect === "failure" || namesCluster === true || snapshot !== undefined;
   if (hasConflict) yield ask("output-with-other-field", location);
+}
+
+/** A value from one machine holds everywhere. Values from several machines hold only where they were saved. */
+function isSavedForAll(user: PlannedCommand, saver: PlannedCommand, env: RunEnv): boolean {
+  if (user.on === null || !runsOnSeveral(saver, env)) return true;
+
+  const savers = expandMachineNames(saver.on ?? "", env);
+  // The run decides which member gets a role such as `failed`.
+  const coversRoles = env.members.every((member) => savers.includes(member));
+  const isRole = (machine: string): boolean => machine !== WORKSTATION_ROLE && !env.nodes.includes(machine);
+
+  const users = expandMachineNames(user.on, env);
+  return users.every((machine) => savers.includes(machine) || (coversRoles && isRole(machine)));
 }
 
 /** Leaves out the earlier commands that run at the same time on other machines. */

@@ -1,7 +1,7 @@
 /** Loads a runbook and its plan, `NAME.plan.yaml` (docs/reference/markdown-runbooks.md). */
 import { hash, randomUUID } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join, posix, resolve } from "node:path";
 import { z } from "zod";
 import {
   badInput,
@@ -13,6 +13,7 @@ import {
   didYouMean,
   parseYaml,
   readTextFile,
+  tryOr,
   YAML_BOOLEAN,
 } from "../../core/index.ts";
 import { httpGet } from "../../sandbox/programs/index.ts";
@@ -34,6 +35,17 @@ const outputPattern = z.string().superRefine((pattern, context) => {
   const message = describePatternProblem(pattern);
   if (message !== undefined) context.addIssue({ code: "custom", message });
 });
+
+const outputWithPattern = z.strictObject({ name: outputName, pattern: outputPattern });
+const outputList = z
+  .array(outputWithPattern)
+  .min(1)
+  .refine((list) => new Set(list.map(({ name }) => name)).size === list.length, "expected each name only once.");
+
+const directoryInRepository = text.refine(
+  (path) => !/^(?:[/~]|\.\.(?:\/|$))/.test(posix.normalize(path)),
+  "expected a directory of your repository, relative to its root, such as ops/etcd.",
+);
 
 const ENTRY = z
   .strictObject({
@@ -97,11 +109,11 @@ const ENTRY = z
     ),
     saveOutput: z
       .union(
-        [outputName, z.strictObject({ name: outputName, pattern: outputPattern })],
-        "expected a name in capitals, such as JOIN_TOKEN, or { name, pattern }.",
+        [outputName, outputWithPattern, outputList],
+        "expected a name in capitals, such as JOIN_TOKEN, { name, pattern }, or a list of { name, pattern }.",
       )
       .describe(
-        "Saves the word that the command prints as its last line on stdout, so that `values` can pass it to later steps as `$NAME`. With `{ name, pattern }`, saves the first group of a regular expression, or its whole match. The pattern must match exactly once. For a block, this applies to its last command. The value is redacted as a secret.",
+        "Saves the word that the command prints as its last line on stdout, so that `values` can pass it to later steps as `$NAME`. With `{ name, pattern }`, saves the first group of a regular expression, or its whole match. The pattern must match exactly once. A list of `{ name, pattern }` saves several values. If the command runs on several machines, each keeps its own value. For a block, this applies to its last command. The value is redacted as a secret.",
       ),
     namesCluster: YAML_BOOLEAN.describe(
       "In a drill with two clusters, the last line of this entry's output selects the cluster that later steps run on.",
@@ -118,9 +130,15 @@ const ENTRY = z
 /** One line under `before` or `steps`. */
 export type Entry = z.infer<typeof ENTRY>;
 
-/** The name under which the entry saves its output, if it does. */
-export function outputNameOf({ saveOutput }: Entry): string | undefined {
-  return typeof saveOutput === "object" ? saveOutput.name : saveOutput;
+/** A value that an entry saves from its command's output. Without a pattern, it is the last line. */
+export interface SavedValue {
+  readonly name: string;
+  readonly pattern?: string;
+}
+
+/** What the entry's `saveOutput` saves, in whichever form it is written. */
+export function savedValuesOf({ saveOutput = [] }: Entry): readonly SavedValue[] {
+  return typeof saveOutput === "string" ? [{ name: saveOutput }] : [saveOutput].flat();
 }
 
 const PROMISES = z.strictObject({
@@ -154,6 +172,9 @@ const PLAN = z
       .describe(
         "The runbook's path, relative to the plan. For a runbook on the web, use `{ url, sha256 }` with a URL that is pinned to a commit.",
       ),
+    workingDirectory: directoryInRepository.describe(
+      "The directory in which commands start on the workstation, relative to the root of your repository, for example `ops/etcd`. The workstation then gets your tracked files even if the drill has no site.",
+    ),
     machines: z
       .record(text, text)
       .describe(
@@ -162,7 +183,7 @@ const PLAN = z
     values: z
       .record(text, z.string())
       .describe(
-        "Values for the runbook's placeholders, variables and example text, for example `<snapshot>: /var/backups/etcd.db`.",
+        "Values for the runbook's placeholders, variables and example text, for example `<snapshot>: /var/backups/etcd.db`. A key matches whole words, and must match at least once.",
       ),
     secrets: z
       .array(outputName)
@@ -221,6 +242,12 @@ export interface RunbookSource {
 /** The default path of a runbook's plan. */
 export function defaultPlanPath(runbook: string): string {
   return runbook.replace(/(?:\.plan)?(?:\.\w+)?$/, ".plan.yaml");
+}
+
+/** Whether the runbook's plan has a `workingDirectory`. False if it cannot be read, which `readSource` reports. */
+export function namesWorkingDirectory(runbook: string): boolean {
+  const planPath = /\.ya?ml$/.test(runbook) ? runbook : defaultPlanPath(runbook);
+  return tryOr(() => parsePlan(planPath, readTextFile(planPath)).plan.workingDirectory !== undefined, false);
 }
 
 /** Parses a plan. @throws DrillError `usage` with the line of each mistake. */

@@ -4,6 +4,7 @@ import { shellsAfter } from "../commands/shells.ts";
 import type { Command } from "../commands/split.ts";
 import { isAddress } from "../markdown/hosts.ts";
 import { excerpt, hasQuote, headingOf, isSampleOutput, sentencesOf, type Block } from "../markdown/blocks.ts";
+import { WORKSTATION_ROLE } from "../runbook.ts";
 import { checkOrder } from "./check-order.ts";
 import { locateEntries, quoteIn, type LocatedEntry, type PlacedEntry } from "./locate-entries.ts";
 import { UNANSWERED, type Entry, type PlanFile, type PlanPath, type RunbookSource } from "./plan-file.ts";
@@ -58,8 +59,17 @@ export function buildPlan(source: RunbookSource): BuiltPlan {
     ...reviewed,
     questions: [...context.questions, ...shiftedAnchors, ...questions],
     entries,
-    plannedCommands: context.plannedCommands,
+    plannedCommands: context.plannedCommands.map((planned) => withWorkingDirectory(planned, source)),
   };
+}
+
+/** Adds the plan's `workingDirectory` to the options of a command that runs on the workstation. */
+function withWorkingDirectory(planned: PlannedCommand, { plan }: RunbookSource): PlannedCommand {
+  const { workingDirectory } = plan;
+  const isOnWorkstation = planned.on?.split(", ").includes(WORKSTATION_ROLE) === true;
+  if (workingDirectory === undefined || !isOnWorkstation) return planned;
+
+  return { ...planned, entry: { ...planned.entry, workingDirectory } };
 }
 
 /** Asks about each block that has no entry, or that would run without a closing fence. */

@@ -1,5 +1,5 @@
 import type { RunbookPart } from "../../ledger/index.ts";
-import type { Entry, PlanPath } from "./plan-file.ts";
+import type { Entry, PlanFile, PlanPath } from "./plan-file.ts";
 
 /** The part of the runbook that a planned command stands for. */
 export interface WrittenText {
@@ -38,6 +38,6 @@ export interface PlannedCommand {
   readonly planLine?: number;
   /** The variables that the command takes from its shell only because the plan lists them. */
   readonly listed?: readonly string[];
-  /** The fields of the entries that apply to the command. */
-  readonly entry: Entry;
+  /** The fields of the entries that apply to the command. On the workstation, also the plan's `workingDirectory`. */
+  readonly entry: Entry & Pick<PlanFile, "workingDirectory">;
 }

@@ -116,6 +116,16 @@ const WORDINGS = {
     ({ name }) => `"${name}" under "with" changes no command that this entry runs.`,
     'Correct or remove it. A key matches only whole words, such as "--name=a". To choose the machine, use "on".',
   ),
+  "value-without-effect": about<Name & { word: string | undefined }>(
+    "mistake",
+    ({ name }) => `"${name}" under "values" matches nothing in the runbook's code blocks or the plan's commands.`,
+    ({ word }) => (word === undefined ? "Correct or remove it." : `A key matches only whole words, such as "${word}".`),
+  ),
+  "unused-directory": about(
+    "mistake",
+    () => '"workingDirectory" has no effect, because no command runs on the workstation.',
+    'Remove it. On another machine, change the directory with a "text" entry that has "run: cd PATH".',
+  ),
   "needless-reason": about(
     "mistake",
     () => '"reason" has no effect here, because this entry runs in the runbook\'s order.',
@@ -151,6 +161,11 @@ const WORDINGS = {
     "mistake",
     ({ subject, name, known }) => `$${subject}: ${unknownName("machine", name, known)}`,
   ),
+  "unknown-directory": about<Name & Known>(
+    "mistake",
+    ({ name, known }) => `The workstation gets no tracked file in "${name}".${didYouMean(name, known)}`,
+    'Write the path from the root of your repository, and add its files to git. If your site lists "trackedFiles", or the drill has allowOutside, list the directory there.',
+  ),
   "no-load-balancer": about("mistake", () => NO_LOAD_BALANCER, "Use one of the drill's machines instead."),
 
   // Saved outputs.
@@ -164,10 +179,11 @@ const WORDINGS = {
     ({ name }) => `$${name} would run as a command, but a saved output is only passed as data.`,
     'Write the command under "run", and save only its argument, such as the token.',
   ),
-  "output-of-several-machines": about<Name>(
+  "output-of-other-machines": about<Name & { machines: string }>(
     "mistake",
-    ({ name }) => `Several machines would each save their own $${name}.`,
-    'Set "on" to one machine.',
+    ({ machines, name }) =>
+      `$${name} is saved on ${machines}, each with its own value, but this command may run elsewhere.`,
+    "Run both commands on the same machines. To share one value, save it on only one machine.",
   ),
   "output-name-taken": about<Name>(
     "mistake",

@@ -11,6 +11,7 @@ import { checkMemberIds, checkReplacedMember } from "./check-members.ts";
 import { checkPlannedCommand, type CommandInContext } from "./check-planned-command.ts";
 import { checkSavedOutputs } from "./check-saved-outputs.ts";
 import { checkRestore } from "./check-snapshots.ts";
+import { checkValues } from "./check-values.ts";
 import { quoteIn } from "./locate-entries.ts";
 import { ownEntryOf } from "./may-fail.ts";
 import { UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
@@ -28,6 +29,7 @@ import type { PlannedCommand } from "./planned-command.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 import { conditionOf, isInVariant } from "./steps.ts";
 import { expandMachineNames, machineNames, withSiteVariables, withValues, type RunEnv } from "./values.ts";
+import { checkWorkingDirectory } from "./working-directory.ts";
 
 /**
  * Applies the plan to the runbook, and collects all open questions. Never throws.
@@ -47,6 +49,7 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
     ({ path }) => !withoutEffect.some((refusal) => refusal.path?.join() === path?.join()),
   );
   const found = [...unanswered, ...plan.questions, ...withoutEffect];
+  found.push(...checkValues(plan.plannedCommands, source), ...checkWorkingDirectory(plannedCommands, source, env));
 
   if (env !== null) {
     found.push(...running.flatMap((planned) => unknownChoices(planned, env, locationIn(source, planned.path))));

@@ -6,13 +6,20 @@ import type { ReorderedEntry, StepCondition } from "../../ledger/index.ts";
 import { variablePrefix } from "../../sandbox/store/index.ts";
 import { hostsOfPlan } from "./mapped-hosts.ts";
 import { mayFailEditFor } from "./may-fail.ts";
-import type { Entry, RunbookSource } from "./plan-file.ts";
+import { savedValuesOf, type Entry, type RunbookSource } from "./plan-file.ts";
 import type { Plan } from "./plan.ts";
 import { unitStartedBy } from "../commands/traits.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { runsInVariant, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "../runbook.ts";
 import { loginsOf, printOutputScriptOf, scriptOf } from "./step-script.ts";
-import { expandMachineNames, isListed, hiddenValuesIn, withSiteVariables, type RunEnv } from "./values.ts";
+import {
+  expandMachineNames,
+  isListed,
+  hiddenValuesIn,
+  runsOnSeveral,
+  withSiteVariables,
+  type RunEnv,
+} from "./values.ts";
 import { writtenCommandsOf, type WrittenCommand } from "./written-commands.ts";
 
 /** What a drill's machines set for etcdctl, and a real shell lacks. */
@@ -118,8 +125,9 @@ function stepsFromCommands(
     if (runsInParallel(first, next)) numbers.parallel = parallel;
     else if (mayWaitForQuorum(first, env)) numbers.inTurn = parallel;
 
+    const isPerMachine = runsOnSeveral(first, env);
     for (const planned of onEachMachine(group, env)) {
-      steps.push({ ...stepOf(planned, source, timeoutMs), ...numbers });
+      steps.push({ ...stepOf(planned, source, timeoutMs), ...savingOf(planned, isPerMachine), ...numbers });
     }
   }
   return steps;
@@ -226,6 +234,13 @@ function snapshotCommands(
   return [on(member, planned.command), ...copies, ...removal];
 }
 
+function savingOf(planned: PlannedCommand, isPerMachine: boolean): Pick<RunbookStep, "savedOutput"> {
+  const values = savedValuesOf(planned.entry);
+  if (values.length === 0) return {};
+
+  return { savedOutput: { values, isPerMachine, printScript: printOutputScriptOf(planned) } };
+}
+
 function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: number): RunbookStep {
   const { command, commandIndexes = [], entry, how, line, name, on, part, planLine, written } = planned;
 
@@ -262,11 +277,6 @@ function stepOf(planned: PlannedCommand, source: RunbookSource, timeoutMs: numbe
     source.plan.secrets?.includes(variable) ? "usedSecrets" : "usedOutputs",
   );
   Object.assign(step, usedValues);
-
-  if (entry.saveOutput !== undefined) {
-    const output = typeof entry.saveOutput === "string" ? { name: entry.saveOutput } : entry.saveOutput;
-    step.savedOutput = { ...output, printScript: printOutputScriptOf(planned) };
-  }
 
   const mayFailEdit = mayFailEditFor(planned, source);
   return mayFailEdit === undefined ? step : { ...step, mayFailEdit };

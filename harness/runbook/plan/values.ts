@@ -1,6 +1,6 @@
 /** Puts a plan's values into its commands. */
 import { LOAD_BALANCER_VARIABLE, type Member, type Inventory } from "../../sandbox/cluster/index.ts";
-import { listOf, unique } from "../../core/index.ts";
+import { listOf, memoize, unique } from "../../core/index.ts";
 import type { Choices, Variant, RunbookPart } from "../../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
@@ -8,7 +8,8 @@ import { shellsAfter, withoutTerminalFlag } from "../commands/shells.ts";
 import { PLACEHOLDER, syntaxNodes } from "../commands/split.ts";
 import { hostsOf, isAddress, looksLikeHost } from "../markdown/hosts.ts";
 import { excerpt } from "../markdown/blocks.ts";
-import { outputNameOf, UNANSWERED, type RunbookSource } from "./plan-file.ts";
+import { isBlank, optionKeptBy } from "./blanks.ts";
+import { savedValuesOf, UNANSWERED, type RunbookSource } from "./plan-file.ts";
 import { machineMapOf, wholeWord } from "./plan.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
@@ -106,11 +107,11 @@ function isOfNamedMachine(name: string, env: RunEnv | null): boolean {
 }
 
 /** The names of the values that a command gets only when it runs: the plan's `secrets`, and each `saveOutput`. */
-export function hiddenValueNames({
-  plan: { before = [], secrets = [], steps = [] },
-}: RunbookSource): readonly string[] {
-  return unique([...secrets, ...[...before, ...steps].flatMap((entry) => outputNameOf(entry) ?? [])]);
-}
+export const hiddenValueNames: (source: RunbookSource) => readonly string[] = memoize(({ plan }) => {
+  const { before = [], secrets = [], steps = [] } = plan;
+  const savedValues = [...before, ...steps].flatMap(savedValuesOf);
+  return unique([...secrets, ...savedValues.map(({ name }) => name)]);
+});
 
 /** The names of the secrets and saved outputs that a command uses, once its other values are put in. */
 export function hiddenValuesIn(command: string, source: RunbookSource): readonly string[] {
@@ -214,7 +215,7 @@ function asScript(planned: PlannedCommand): PlannedCommand {
 
 /** Whether a key of the plan's `values` is written as something to fill in, such as `<host>` or `BACKUP_FILE`. */
 function isPlaceholder(key: string, runbookText: string): boolean {
-  return /^(?:<.*>|\{\{.*|[A-Z_]+)$/.test(key) || isShellVariable(key, runbookText);
+  return /^(?:<.*>|\{\{.*|[A-Z_]+)$/.test(key) || isBlank(key) || isShellVariable(key, runbookText);
 }
 
 /** Marks a command as `replaced` if a value of the plan changes its program or a flag, not just a name or path. */
@@ -329,7 +330,9 @@ function unquoted(word: string): string {
 const BLANK_TO_FILL = /^(?:[A-Z][A-Z\d]*_\w*|[A-Z_]+\d?|\$\{?\w+\}?|<.*>|\{\{.*|\.{3}|)$/;
 
 function isLiteralText(text: string): boolean {
-  return !BLANK_TO_FILL.test(unquoted(text)) && text.search(PLACEHOLDER) === -1;
+  return (
+    !BLANK_TO_FILL.test(unquoted(text)) && text.search(PLACEHOLDER) === -1 && !unquoted(text).split("/").some(isBlank)
+  );
 }
 
 function answeredIn(values: Values): readonly (readonly [string, string])[] {
@@ -338,7 +341,7 @@ function answeredIn(values: Values): readonly (readonly [string, string])[] {
 
 function valueSubstitutions(values: Values, source: RunbookSource): readonly Substitution[] {
   return answeredIn(values).map(([key, value]) => {
-    const replacement = toRunPlaceholders(value, source);
+    const replacement = optionKeptBy(key, value) + toRunPlaceholders(value, source);
     if (!isShellVariable(key, source.text)) {
       return { key, pattern: wholeWord(key), replacement, isLiteral: isLiteralText };
     }

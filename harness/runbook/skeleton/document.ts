@@ -5,6 +5,7 @@ import type { Entry, PlanPath } from "../plan/plan-file.ts";
 
 const ORDER = [
   "runbook",
+  "workingDirectory",
   "machines",
   "values",
   "secrets",
