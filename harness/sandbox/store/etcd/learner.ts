@@ -24,9 +24,8 @@ const UNAVAILABLE = 14;
 
 /** After it has installed a small snapshot, a learner answers in a tenth of this time, or else only after 7 s. */
 const SILENT_AFTER_SNAPSHOT_MS = 200;
-/** With more data, a fresh learner would take longer than the wait for a silent one. */
-const MAX_BYTES_FOR_FRESH_LEARNER = 16e6;
-const MAX_FRESH_LEARNERS = 5;
+/** With more data, a learner is silent because it builds its index, and a restart would begin that again. */
+const MAX_BYTES_FOR_RESTART = 16e6;
 
 const MEMBER_ADD_RESPONSE = z.object({ member: z.object({ ID: z.string() }) });
 
@@ -38,28 +37,32 @@ interface Connections {
 }
 
 /**
- * A new member serves no client until it has applied its own announcement. About every second time, the leader's snapshot
- * already holds that entry, and the member repeats it only after 7 s (server/etcdserver/server.go, publishV3). It is
- * quicker to replace such a learner. A restart would be quicker still, but would test more than a join.
+ * A new member serves no client until it has applied its own announcement. If the leader's snapshot already holds that
+ * entry, the member repeats it only after 7 s (server/etcdserver/server.go, publishV3), or when it is restarted.
  * @throws if the learner cannot be added, does not catch up in time, or cannot be read or removed.
  */
 export async function compareWithLearner(options: NewMemberOptions, connections: Connections): Promise<KeyComparison> {
   const statuses = await options.statuses();
-  const isSmall = statuses.every(({ dataBytes = 0 }) => dataBytes <= MAX_BYTES_FOR_FRESH_LEARNER);
+  const mayRestart = statuses.every(({ dataBytes = 0 }) => dataBytes <= MAX_BYTES_FOR_RESTART);
 
-  for (let replacedCount = 0; ; replacedCount++) {
-    const mayReplace = isSmall && replacedCount < MAX_FRESH_LEARNERS;
-    const comparison = await tryLearner({ ...options, mayReplace }, connections);
-    if (comparison !== undefined) return comparison;
+  try {
+    return await tryLearner({ ...options, mayRestart }, connections);
+  } catch (error) {
+    if (!(error instanceof RestartError)) throw error;
+
+    // The restart was our idea, so only a learner that is left alone shows that none can join.
+    return tryLearner({ ...options, mayRestart: false }, connections);
   }
 }
 
-/** Undefined if the learner stays silent after its snapshot, and may be replaced. */
+/** The learner did not answer after its restart. */
+class RestartError extends Error {}
+
 async function tryLearner(
-  options: NewMemberOptions & Pick<MarkerWait, "mayReplace">,
+  options: NewMemberOptions & Pick<MarkerWait, "mayRestart">,
   connections: Connections,
-): Promise<KeyComparison | undefined> {
-  const { mayReplace, node, start, withinMs } = options;
+): Promise<KeyComparison> {
+  const { mayRestart, node, start, withinMs } = options;
   const { openChannel, run } = connections;
 
   using member = openChannel(connections.clientUrl);
@@ -85,11 +88,20 @@ async function tryLearner(
   const identity = { name: LEARNER_NAME, directory, clientUrl: currentUrl(clientUrl), peerUrl, otherPeerUrls };
   const invocation = learnerInvocation({ ...start, configuration: configFileOf(start)?.text }, identity);
   const processOptions = { invocation, directory, workingDir: start.workingDir, timeoutMs: 3 * withinMs };
-  await using process = await startLearnerProcess(node.machine, processOptions);
-
   using learner = openChannel(clientUrl);
-  const revisionOnLearner = await awaitMarker(learner, process, { mayReplace, run, withinMs });
-  if (revisionOnLearner === undefined) return undefined;
+
+  let process = cleanup.use(await startLearnerProcess(node.machine, processOptions));
+  let revisionOnLearner = await awaitMarker(learner, process, { mayRestart, run, withinMs });
+
+  if (revisionOnLearner === undefined) {
+    await process[Symbol.asyncDispose]();
+    process = cleanup.use(await startLearnerProcess(node.machine, processOptions));
+    revisionOnLearner = await awaitMarker(learner, process, { mayRestart: false, run, withinMs }).catch(
+      () => undefined,
+    );
+  }
+  run.signal.throwIfAborted();
+  if (revisionOnLearner === undefined) throw new RestartError();
 
   // Other clients may still write. Each side is read at its own revision of the marker, since those can differ.
   const [expected, found] = await Promise.all([
@@ -106,7 +118,7 @@ interface Wait {
 
 interface MarkerWait extends Wait {
   /** Whether to give up on a learner that stays silent after its snapshot. */
-  readonly mayReplace: boolean;
+  readonly mayRestart: boolean;
 }
 
 /** A last write, which shows that the learner has caught up. */
@@ -153,19 +165,19 @@ async function awaitListedByAll(
   await waitUntil(run, withinMs, isListedByAll, POLL_EVERY_MS);
 }
 
-/** @returns the revision that the marker has on the learner. Undefined if the learner is to be replaced. */
+/** @returns the revision that the marker has on the learner. Undefined if the learner is to be restarted. */
 async function awaitMarker(
   learner: Channel,
   process: LearnerProcess,
-  { mayReplace, run, withinMs }: MarkerWait,
+  { mayRestart, run, withinMs }: MarkerWait,
 ): Promise<string | undefined> {
   // A learner holds the request until it serves.
-  const timeoutMs = mayReplace ? SILENT_AFTER_SNAPSHOT_MS : POLL_TIMEOUT_MS;
+  const timeoutMs = mayRestart ? SILENT_AFTER_SNAPSHOT_MS : POLL_TIMEOUT_MS;
   let revision: string | undefined;
   let isSilent = false;
 
   const hasEnded = async (): Promise<boolean> => {
-    const hadSnapshot = mayReplace && process.hasSnapshot();
+    const hadSnapshot = mayRestart && process.hasSnapshot();
     const reply = await learner.call(RPC.range, { key: markerKeyOf(run), serializable: true }, timeoutMs);
     revision = parseReply(RANGE_RESPONSE, reply)?.kvs[0]?.mod_revision;
     isSilent = hadSnapshot && reply.kind === "deadline";
