@@ -1,4 +1,5 @@
 /** Reads a machine's journal from the host. */
+import { utimesSync } from "node:fs";
 import { constants } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import { exec, spawnProgram, tryOr, type SpawnedProgram } from "../../../core/index.ts";
@@ -104,4 +105,14 @@ export async function followJournal(
   const follower = await spawnProgram(command, { cwd: folder.handle, ...(outputFile !== undefined && { outputFile }) });
   follower.stderr.resume();
   return follower;
+}
+
+/** Makes the followers read now. journald tells them of new lines about 250 ms late (journal-file.c). */
+export function wakeFollowers(root: Root): void {
+  using folder = tryOr(() => resolve(root, JOURNAL_FOLDER), undefined);
+  if (folder === undefined) return;
+
+  // They watch this folder with inotify, and read after any event.
+  const nowSeconds = Date.now() / 1000;
+  tryOr(() => utimesSync(folder.handle, nowSeconds, nowSeconds), undefined);
 }

@@ -3,7 +3,7 @@ import { fstatSync } from "node:fs";
 import type { Root } from "../disk/resolve.ts";
 import { openLogWithStartLine, readLogFrom, serviceLogPath, type NodeContext } from "../process/process-log.ts";
 import { followLevels } from "./journal-levels.ts";
-import { followJournal } from "./journal.ts";
+import { followJournal, wakeFollowers } from "./journal.ts";
 
 export interface ServiceLogOptions extends NodeContext {
   /** The root without the machine's mounts, where the journal outlasts a shutdown. */
@@ -12,7 +12,7 @@ export interface ServiceLogOptions extends NodeContext {
   readonly bootedAtUnixMs: number;
 }
 
-/** How long to wait for log lines after an exit. journald notifies readers about 250 ms late (journal-file.c). */
+/** How long to wait for log lines after an exit. */
 const JOURNAL_DELAY_MS = 2000;
 /** Matches the message that systemd logs after a service has exited. */
 const EXIT_MESSAGE_PATTERN = /: (Deactivated successfully|Failed with result)/g;
@@ -58,6 +58,8 @@ export class ServiceLog implements AsyncDisposable {
   /** Whether the last lines before an exit may still be on their way to the file. */
   async isBehind(): Promise<boolean> {
     if (performance.now() >= this.#lastExitAtMs + JOURNAL_DELAY_MS) return false;
+
+    wakeFollowers(this.#options.journalRoot);
     return (await this.#countLoggedExits()) < this.#exitCount;
   }
 
