@@ -43,7 +43,8 @@ shard() {
   restore_programs "$cache"
 
   if [ -n "${RTO-}" ]; then
-    drillbook rto "${rto_arguments[@]}" --shard "$number/${SHARDS:?}" --out "shards/$number" --resume &
+    # A pod sees all cores of its node, but it has requested only enough for one drill.
+    drillbook rto --jobs 1 "${rto_arguments[@]}" --shard "$number/${SHARDS:?}" --out "shards/$number" --resume &
   else
     bash "$ci" run "$1" "$number/${SHARDS:?}" --resume "${@:2}" &
   fi

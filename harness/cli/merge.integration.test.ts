@@ -80,7 +80,7 @@ test.for([
   expect(terminal().out() + terminal().err()).toContain(message);
 });
 
-const RTO = ["rto", "passes", "--objective=15m", "--reaction=10m", "--percentile=50", "--seed=7"];
+const RTO = ["rto", "passes", "--objective=15m", "--reaction=10m", "--percentile=50", "--seed=7", "--jobs=1"];
 
 test("merges two shards of rto into the statement of an unsharded test", async () => {
   commitChange(terminal().cwd);

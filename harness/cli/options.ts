@@ -19,6 +19,9 @@ const MAX_WRITES_PER_SECOND = 5000;
 /** The highest `--repeat`. This many runs take about half a week, at one minute per run. */
 export const MAX_REPEATS = 5000;
 
+/** The highest `--jobs`. It only catches typos: a computer runs out of memory long before this many drills. */
+const MAX_JOBS = 64;
+
 export function addImageOptions(command: Command): Command {
   return command
     .option(
@@ -81,6 +84,14 @@ export function addRunOptions(command: Command): Command {
     );
 
   return addImageOptions(command).optionsGroup(COMMON_OPTIONS);
+}
+
+/** @param defaultValue describes the command's default. */
+export function jobsOption(defaultValue = "1"): Option {
+  return new Option(
+    "--jobs <n>",
+    `do up to n runs in parallel; if the host has too few CPUs for them, recoveries take longer, and results may be inconclusive (default: ${defaultValue})`,
+  ).argParser(integerParser("a number of runs", 1, MAX_JOBS));
 }
 
 export function shardOption(): Option {

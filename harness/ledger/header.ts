@@ -445,6 +445,8 @@ export const HEADER = z.strictObject({
   runbook: runbook.nullable(),
   /** Set by `--retries`: the ids of the runs that this one repeats, oldest first. */
   earlierAttempts: z.array(safe).exactOptional(),
+  /** Set if `--jobs` let the command run more than one drill at once. */
+  jobs: z.int().exactOptional(),
   /** What it takes to repeat the run. Unset for a temporary checkout, and in ledgers of 0.6.0 and earlier. */
   origin: z
     .strictObject({

@@ -37,6 +37,8 @@ export interface RunBegin extends RunIdentity {
   readonly runbookKind: DrillResult["runbookKind"];
   /** The pinned versions of programs. */
   readonly versions: Readonly<Record<string, string>>;
+  /** How many runs the command may have under way at once, as set by `--jobs`. */
+  readonly jobs: number;
   /** How long earlier runs of this drill took. */
   readonly usualDurationMs: number | undefined;
 }

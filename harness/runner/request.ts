@@ -57,7 +57,7 @@ export interface RunOptions {
   /** Checks that the recovered cluster starts on the store's next minor version, as a drill's `checkUpgrade` does. */
   readonly upgrade?: boolean;
   readonly matrix?: { readonly program: string; readonly versions: readonly string[] };
-  /** How many drills run in parallel. Defaults to 1, because competing for CPU can make timings inconclusive. */
+  /** How many runs are under way at once. Defaults to 1, except for `rto`. */
   readonly jobs?: number;
   readonly shard?: Shard;
   /** Continues the shard in `out`, if the same command was stopped there. */

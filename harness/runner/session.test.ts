@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import type { Reporter } from "./reporter.ts";
+import type { Reporter, RunBegin } from "./reporter.ts";
 import { Session } from "./session.ts";
 
 function openSession(jobs: number, reporters: readonly Reporter[] = []) {
@@ -12,6 +12,7 @@ function openSession(jobs: number, reporters: readonly Reporter[] = []) {
 test("starts no job after an error, and throws it only when the running jobs have ended", async () => {
   const { session } = openSession(2);
   const endedJobs: string[] = [];
+  session.events.emit("onRunBegin", {} as RunBegin);
 
   const running = session.runJobs(["slow", "broken", "queued"], async (name) => {
     if (name === "broken") throw new Error("no disk");
@@ -21,6 +22,20 @@ test("starts no job after an error, and throws it only when the running jobs hav
 
   await expect(running).rejects.toThrow("no disk");
   expect(endedJobs).toEqual(["slow"]);
+});
+
+test("starts no second job if the first fails before its drill has loaded", async () => {
+  const { session } = openSession(2);
+  const startedJobs: string[] = [];
+
+  const running = session.runJobs(["refused", "queued"], async (name) => {
+    startedJobs.push(name);
+    await setImmediate();
+    throw new Error("bad input");
+  });
+
+  await expect(running).rejects.toThrow("bad input");
+  expect(startedJobs).toEqual(["refused"]);
 });
 
 test("starts no job after an interrupt", async () => {

@@ -44,6 +44,7 @@ export class Session implements AsyncDisposable {
   readonly installations: Installations = new Installations();
   readonly #hostSupport: Partial<Record<SubstrateKind, Promise<HostSupport>>> = {};
   readonly #forcedStop: Promise<void>;
+  readonly #firstRunBegin = Promise.withResolvers<void>();
   readonly #waitForRemoteReporters: Caller["waitForReporters"];
   #downloadProxy: Promise<DownloadProxy> | undefined;
 
@@ -63,7 +64,7 @@ export class Session implements AsyncDisposable {
     };
 
     this.cwd = cwd;
-    this.events = new Events(reporters);
+    this.events = new Events([...reporters, { onRunBegin: () => this.#firstRunBegin.resolve() }]);
     this.interrupts = interrupts;
     this.journal = journal;
     this.interventionHandler = interventionHandler;
@@ -83,6 +84,11 @@ export class Session implements AsyncDisposable {
     return this.interrupts.graceful.aborted;
   }
 
+  /** How many runs may be under way at once. */
+  get jobs(): number {
+    return this.options.jobs ?? 1;
+  }
+
   hostSupport(kind: SubstrateKind = "process"): Promise<HostSupport> {
     this.#hostSupport[kind] ??= import("../sandbox/machine/index.ts").then(({ SUBSTRATES }) => SUBSTRATES[kind].find());
     return this.#hostSupport[kind];
@@ -96,6 +102,7 @@ export class Session implements AsyncDisposable {
 
   /**
    * Runs `--jobs` jobs at a time, and returns their results in order. Starts none after an interrupt or an error.
+   * The first job runs alone until a drill has loaded, so that bad input is refused once, and before anything starts.
    * @throws the first error, but only after the running jobs have removed their clusters.
    */
   async runJobs<Item, Result>(items: readonly Item[], job: (item: Item) => Promise<Result>): Promise<Result[]> {
@@ -111,7 +118,16 @@ export class Session implements AsyncDisposable {
       }
     };
 
-    const results = await pMap(items, runUnlessStopped, { concurrency: this.options.jobs ?? 1 });
+    const firstJobEnd = Promise.withResolvers<void>();
+    const mayStartOthers = Promise.race([this.#firstRunBegin.promise, firstJobEnd.promise]);
+    const runInTurn = async (item: Item, index: number): Promise<Result | typeof pMapSkip> => {
+      if (index === 0) return runUnlessStopped(item).finally(firstJobEnd.resolve);
+
+      await mayStartOthers;
+      return runUnlessStopped(item);
+    };
+
+    const results = await pMap(items, runInTurn, { concurrency: this.jobs });
     if (errors.length > 0) throw errors[0];
     return results;
   }

@@ -1,5 +1,5 @@
 /** Tests a recovery time objective from many runs, and renders the statement. Does no I/O. */
-export { decideRto, runsNeeded, type RtoClaim } from "./rto.ts";
+export { decideRto, runsNeeded, type RtoClaim, type RtoDecision } from "./rto.ts";
 export { renderRtoPage, renderRtoText } from "./rto-page.ts";
 export { rtoStatement, type RtoRun, type RtoStatement } from "./rto-statement.ts";
 export { renderSizes, type SizeSample } from "./sizes.ts";

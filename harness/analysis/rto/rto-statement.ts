@@ -114,7 +114,11 @@ export function rtoStatement(unsortedRuns: readonly RtoRun[], claim: RtoClaim): 
     concessions: summarizeConcessions(successes.map(({ concessions }) => concessions)),
     measured: measuredRows(recoveries),
     assumed: assumedRows(example.result),
-    conditions: [...conditionRows(example), ["Hosts", describeHosts(results)]],
+    conditions: [
+      ...conditionRows(example),
+      ["Hosts", describeHosts(results)],
+      ["Runs at once", describeJobs(countedRuns)],
+    ],
     runs,
   };
 }
@@ -361,6 +365,19 @@ function describeHosts(results: readonly DrillResult[]): string {
 
   return [...resultsByHardware]
     .map(([hardware, group]) => `${listOf(group.map(hostOf).sort())} (${hardware})`)
+    .join("; ");
+}
+
+/** Shards, and a shard that was resumed, may have had different values of `--jobs`. */
+function describeJobs(runs: readonly RtoRun[]): string {
+  const runsByJobs = Map.groupBy(runs, ({ header }) => header.jobs ?? 1);
+
+  return [...runsByJobs]
+    .toSorted(([a], [b]) => a - b)
+    .map(([jobs, { length }]) => {
+      const description = jobs === 1 ? "1 per host" : `up to ${jobs} per host`;
+      return runsByJobs.size === 1 ? description : `${description} (${plural(length, "run")})`;
+    })
     .join("; ");
 }
 

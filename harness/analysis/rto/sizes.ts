@@ -53,7 +53,7 @@ interface Table {
   readonly rows: readonly (readonly string[])[];
 }
 
-export function renderSizes(samples: readonly SizeSample[], objectiveMs: number): RenderedSizes {
+export function renderSizes(samples: readonly SizeSample[], objectiveMs: number, jobs = 1): RenderedSizes {
   const points = samples.map((sample) => pointOf(sample, objectiveMs)).sort((a, b) => a.gigabytes - b.gigabytes);
   const { columns, rows } = tableOf(points);
   const recoveries = samples
@@ -63,6 +63,7 @@ export function renderSizes(samples: readonly SizeSample[], objectiveMs: number)
     ...conclusionOf(points, objectiveMs),
     ...points.flatMap((point) => breaksAt(point, points)),
     ...summarizeConcessions(recoveries.map(({ concessions = [] }) => concessions)),
+    ...(jobs > 1 ? [`Up to ${jobs} runs shared the host at once.`] : []),
   ];
   const note =
     "The recovery row shows the fastest and the slowest run, not a confidence interval. The other times are medians.";

@@ -4,7 +4,7 @@ import { TerminalReporter } from "../../runner/terminal/index.ts";
 import type { CommandContext } from "../command.ts";
 import { confirmAt } from "../confirm.ts";
 import { watchInterrupts } from "../interrupts.ts";
-import { addRunOptions } from "../options.ts";
+import { addRunOptions, jobsOption } from "../options.ts";
 
 interface CompareFlags extends CompareOptions {
   readonly failOn?: "worse";
@@ -42,6 +42,7 @@ export function addCompareCommand(program: Command, { exitWith, overrides, termi
         "exit with code 1 if the new version is worse, or 4 if the result is inconclusive, both versions fail, or a change to a drill needs consent",
       ).choices(["worse"]),
     )
+    .addOption(jobsOption())
     .action(async (drill: string | undefined, { failOn, ...flags }: CompareFlags) => {
       const { compareAffectedDrills, compareOneDrill } = await import("../compare.ts");
       const { exitCodeOfComparison } = await import("../../analysis/compare/index.ts");

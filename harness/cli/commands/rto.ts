@@ -9,6 +9,7 @@ import { watchInterrupts } from "../interrupts.ts";
 import {
   addRunOptions,
   integerParser,
+  jobsOption,
   MAX_REPEATS,
   parseDuration,
   parseSize,
@@ -45,6 +46,9 @@ export function addRtoCommand(program: Command, { exitWith, overrides, terminal 
         .conflicts(["data", "percentile", "resume", "shard", "size"]),
     )
     .option("--runbook <file>", "follow your own runbook instead of the drill's")
+    .addOption(
+      jobsOption("one for every two CPU cores; 1 if the drill needs Docker, or with --data, --size or --sizes"),
+    )
     .addOption(shardOption())
     .addOption(resumeOption())
     .action(async (drill: string, flags: RtoOptions) => {

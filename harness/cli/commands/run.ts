@@ -18,14 +18,12 @@ import {
   DATA_OPTIONS,
   ENVIRONMENT_OPTIONS,
   integerParser,
+  jobsOption,
   MAX_REPEATS,
   parseVersion,
   resumeOption,
   shardOption,
 } from "../options.ts";
-
-/** The highest `--jobs`. It only catches typos: a computer runs out of memory long before this many drills. */
-const MAX_JOBS = 64;
 
 interface RunFlags extends RunOptions {
   readonly json?: boolean;
@@ -98,11 +96,7 @@ export function addRunCommand(program: Command, { exitWith, overrides, terminal 
       ).choices(CONTROLS),
     )
     .optionsGroup("Running in CI:")
-    .option(
-      "--jobs <n>",
-      "run n drills in parallel; if the host has too few CPUs for them, results may be inconclusive (default: 1)",
-      integerParser("a number of drills", 1, MAX_JOBS),
-    )
+    .addOption(jobsOption())
     .addOption(shardOption())
     .addOption(resumeOption().conflicts("keep"))
     .addOption(
@@ -141,8 +135,7 @@ export async function run(selectors: readonly string[], flags: RunFlags, termina
   const { cwd, stderr, stdout } = terminal;
   const drills = await drillsToRun(selectors, options, cwd);
 
-  const isParallel = (options.jobs ?? 1) > 1;
-  const terminalReporter = new TerminalReporter(terminal, { output: json ? stderr : stdout, isParallel, isVerbose });
+  const terminalReporter = new TerminalReporter(terminal, { output: json ? stderr : stdout, isVerbose });
   const reporters = [terminalReporter, ...(await loadReporters(reporterPaths, cwd))];
 
   using interrupts = watchInterrupts();

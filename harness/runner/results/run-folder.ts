@@ -1,5 +1,5 @@
 /** Run folders: ids, creation, file names and atomic writes. */
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomInt } from "node:crypto";
 import {
   existsSync,
   globSync,
@@ -99,9 +99,14 @@ export function writeAtomically(file: string, text: string, mode = 0o666): void 
   }
 }
 
+const RUN_SUFFIX_COUNT = 0x1_0000;
+/** This counts up from a random start, so that parallel runs of one drill never get the same id. */
+let lastRunSuffix = randomInt(RUN_SUFFIX_COUNT);
+
 /** A new run id, e.g. `20261121T160501Z-etcd-quorum-loss-a1b2`. Ids sort by time. */
 export function newRunId(drillId: string, now: Date = new Date()): string {
-  return `${formatTimestamp(now)}-${drillId}-${randomBytes(2).toString("hex")}`;
+  lastRunSuffix = (lastRunSuffix + 1) % RUN_SUFFIX_COUNT;
+  return `${formatTimestamp(now)}-${drillId}-${lastRunSuffix.toString(16).padStart(4, "0")}`;
 }
 
 /** A new id for a suite (several runs with one verdict), e.g. `suite-20261121T160501Z-a1b2`. Never like a run id. */

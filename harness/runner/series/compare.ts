@@ -2,7 +2,7 @@
 import { randomInt } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempDisposableSync, realpathSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, relative, resolve } from "node:path";
+import { basename, join, relative, resolve } from "node:path";
 import { badInput, DrillError, isInside } from "../../core/index.ts";
 import {
   bothHaveVerdict,
@@ -21,12 +21,12 @@ import { repositoryRootOf } from "../git/repository.ts";
 import { MultipleCasesError, scenarioOf, SCENARIOS_DIR } from "../load/catalogue.ts";
 import { membersToTry } from "../load/members-to-try.ts";
 import { readScenarios, type DrillSummary } from "../load/read-scenarios.ts";
-import type { RunOptions } from "../request.ts";
+import { SEED_COUNT, type RunOptions } from "../request.ts";
 import { makeRunFolder, newRunId } from "../results/run-folder.ts";
 import type { JudgedRun } from "../results/stored-run.ts";
 import type { Caller } from "../session.ts";
 import type { RunSpec } from "../supervisor/run-once.ts";
-import { Series } from "./series.ts";
+import { InterruptedRunError, Series } from "./series.ts";
 
 export interface CompareOptions extends RunOptions, Refs {
   /** Lets the comparison pass although the change has changed or removed a drill. */
@@ -79,7 +79,7 @@ export async function compareRunbooks(request: CompareRequest, caller: Caller): 
   await using series = new Series({ ...options, out }, caller);
   const members = membersToTry(drill, options);
 
-  const runs = new ComparedRuns(seed, members, async (side, label, choice) => {
+  const runs = new ComparedRuns(series, seed, members, async (side, label, choice) => {
     try {
       return describeSide(await series.run(`${label}: ${side}`, { ...versions[side], ...choice }));
     } catch (error) {
@@ -93,16 +93,27 @@ export async function compareRunbooks(request: CompareRequest, caller: Caller): 
 
   try {
     await runs.runPair();
-    for (const member of members) await runs.runUnlessDecided(member);
+    await series.runJobs(members, async (member) => runs.runUnlessDecided(member));
   } catch (error) {
     // A job that runs out of time still reports the failures that it has found.
-    if (!series.isInterrupted || runs.pairs.length === 0) throw error;
+    if (!series.isInterrupted || runs.pairs.length === 0) throw withFailuresOfHead(error, runs, out);
   }
 
   const comparison = compareOutcomes(runs.pairs, { members, extraRuns: runs.extraRuns });
   const runbook = relative(cwd, resolve(cwd, options.runbook ?? drill.runbook));
-  const headResults = [...runs.pairs, ...runs.extraRuns].map(({ head }) => head.result);
+  const headResults = runs.heads.map(({ result }) => result);
   return { ...comparison, runbook, headResults, isInterrupted: series.isInterrupted, runs: listRuns(runs, out) };
+}
+
+/** An error must not hide that the head has failed. It is then no `usage` error, after which the head would run again. */
+function withFailuresOfHead(error: unknown, { heads }: ComparedRuns, out: string): unknown {
+  const failures = heads
+    .filter(({ result }) => result.outcome === "failed")
+    .map(({ result, summary }) => `The head failed in ${join(basename(out), result.runId)}: ${summary}`);
+  if (failures.length === 0 || !(error instanceof DrillError)) return error;
+
+  const code = error.code === "harness" ? "harness" : "environment";
+  return new DrillError(code, "compare", [error.message, ...failures].join("\n"));
 }
 
 /** Both versions share an image. If it had a package that the working tree has removed, the removal would go untested. */
@@ -128,26 +139,54 @@ type RunSide = (side: Side, label: string, choice: RunChoice) => Promise<RunPair
 /** Decides which runs a comparison needs, and keeps those that have finished. */
 class ComparedRuns {
   readonly pairs: RunPair[] = [];
-  readonly extraRuns: PartialPair[] = [];
+  readonly #extraRuns: PartialPair[] = [];
+  readonly #series: Series;
   readonly #seed: number;
   readonly #members: readonly string[];
   readonly #runSide: RunSide;
 
-  constructor(seed: number, members: readonly string[], runSide: RunSide) {
+  constructor(series: Series, seed: number, members: readonly string[], runSide: RunSide) {
+    this.#series = series;
     this.#seed = seed;
     this.#members = members;
     this.#runSide = runSide;
   }
 
+  /** In the order of the members, whichever run has ended first. */
+  get extraRuns(): readonly PartialPair[] {
+    const positionOf = ({ head }: PartialPair): number => this.#members.indexOf(head.result.member ?? "");
+    return this.#extraRuns.toSorted((a, b) => positionOf(a) - positionOf(b));
+  }
+
+  get heads(): readonly RunPair[Side][] {
+    return [...this.pairs, ...this.extraRuns].map(({ head }) => head);
+  }
+
   async runPair(): Promise<void> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const choice = { seed: this.#seed + attempt, member: this.#members[0] };
-      const run = async (side: Side) => this.#runSide(side, `Pair ${attempt + 1}`, choice);
+      const choice = { seed: (this.#seed + attempt) % SEED_COUNT, member: this.#members[0] };
+      await this.#runBothSides(`Pair ${attempt + 1}`, choice);
+      if (this.pairs.some(bothHaveVerdict)) return;
+    }
+  }
 
-      // The base goes first: if it cannot run, no result of the head is lost with the error.
-      const pair = { base: await run("base"), head: await run("head") };
-      this.pairs.push(pair);
-      if (bothHaveVerdict(pair)) return;
+  /** No other run is under way meanwhile. So each side has the host to itself, or with `--jobs` both share it. */
+  async #runBothSides(label: string, choice: RunChoice): Promise<void> {
+    const sides: Partial<Record<Side, RunPair[Side]>> = {};
+
+    try {
+      // The base starts first, so that the head does not run if the base is refused.
+      await this.#series.runJobs(["base", "head"] as const, async (side) => {
+        sides[side] = await this.#runSide(side, label, choice);
+      });
+    } catch (error) {
+      // The head may have finished before a signal ended the base.
+      if (error instanceof InterruptedRunError && error.run !== undefined) sides.base ??= describeSide(error.run);
+      throw error;
+    } finally {
+      const { base, head } = sides;
+      if (head !== undefined && base !== undefined) this.pairs.push({ base, head });
+      if (head !== undefined && base === undefined) this.#extraRuns.push({ head });
     }
   }
 
@@ -158,7 +197,7 @@ class ComparedRuns {
       if (outcomeForMember(member, [...this.pairs, ...this.extraRuns]) !== "inconclusive") return;
 
       const pair: { head: RunPair[Side]; base?: RunPair[Side] } = { head: await run("head") };
-      this.extraRuns.push(pair);
+      this.#extraRuns.push(pair);
       if (pair.head.result.outcome !== "failed") continue;
 
       // The base only tells whether the failure is new. It may not have this member at all.

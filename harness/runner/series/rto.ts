@@ -8,18 +8,21 @@ import {
   rtoStatement,
   runsNeeded,
   type RtoClaim,
+  type RtoDecision,
   type SizeSample,
 } from "../../analysis/rto/index.ts";
 import type { DrillResult } from "../../analysis/judge/index.ts";
-import { entriesOf } from "../../ledger/index.ts";
+import { entriesOf, type Shard } from "../../ledger/index.ts";
 import { concessionsOf } from "../../analysis/report/index.ts";
 import { timeOneCopy } from "../disks.ts";
-import type { RunOptions } from "../request.ts";
+import { SEED_COUNT, type RunOptions } from "../request.ts";
 import { makeRunFolder, newRunId, SIZES_FOLDER_PREFIX, writeAtomically } from "../results/run-folder.ts";
 import { requireEmptyFolder } from "../results/shard.ts";
 import { readRtoRuns, saveRtoShard, saveRtoStatement, type RtoResult } from "../results/stored-rto.ts";
+import { hasEarlierAttempt } from "../suite/run-with-retries.ts";
 import { findStart } from "../suite/start.ts";
 import type { RunSpec } from "../supervisor/run-once.ts";
+import { defaultJobs } from "./default-jobs.ts";
 import { selectOneDrill, Series } from "./series.ts";
 import type { Caller } from "../session.ts";
 
@@ -48,7 +51,8 @@ export async function testRto(name: string, options: RtoOptions, caller: Caller)
   const drill = await selectOneDrill(name, options, cwd);
 
   const { journal, origin, seed } = await findStart([drill], options, cwd);
-  await using series = new Series(options, caller, journal);
+  const jobs = Math.min(options.jobs ?? defaultJobs(drill, options), quotaOf(claim, shard));
+  await using series = new Series({ ...options, jobs }, caller, journal);
   const { out } = series.options;
 
   if (shard === undefined || origin === undefined) {
@@ -84,20 +88,41 @@ function claimOf(options: RtoOptions): RtoClaim {
   return { objectiveMs, percentile, runs };
 }
 
-/** Returns the ids of all runs. The shards take the seeds in turn, so together they use those of an unsharded test. */
+const ONLY_SHARD: Shard = { index: 1, of: 1 };
+
+/** A shard's share of the planned runs. */
+function quotaOf({ runs }: RtoClaim, { index, of: shardCount }: Shard = ONLY_SHARD): number {
+  return Math.ceil((runs - (index - 1)) / shardCount);
+}
+
+/**
+ * Returns the ids of all runs. The shards take the seeds in turn, so together they use those of an unsharded test.
+ * Each round has only as many runs as the sample still lacks, because the test is valid only for the planned size.
+ */
 async function runUntilDecided(series: Series, { drill, seed }: RunSpec, claim: RtoClaim): Promise<string[]> {
-  const { index, of: shardCount } = series.options.shard ?? { index: 1, of: 1 };
-  const offset = index - 1;
-  const quota = Math.ceil((claim.runs - offset) / shardCount);
+  const { shard = ONLY_SHARD } = series.options;
+  const quota = quotaOf(claim, shard);
   const results: DrillResult[] = [];
   const runIds: string[] = [];
+  const decide = (): RtoDecision => decideRto(results, claim, quota);
 
-  do {
-    const heading = `Run ${results.length + 1} (${quota} planned)`;
-    const { ledger, result } = await series.run(heading, { drill, seed: seed + offset + results.length * shardCount });
+  async function runUnlessDecided(position: number): Promise<readonly string[]> {
+    const spec = { drill, seed: (seed + shard.index - 1 + position * shard.of) % SEED_COUNT };
+    // Before `--resume`, this run may have been under way beside the deciding one. It still counts.
+    if (decide().isFinal && !hasEarlierAttempt(series, spec)) return [];
+
+    const { ledger, result } = await series.run(`Run ${position + 1} (${quota} planned)`, spec);
     results.push(result);
-    runIds.push(...(ledger.header.earlierAttempts ?? []), result.runId);
-  } while (!decideRto(results, claim, quota).isFinal);
+    return [...(ledger.header.earlierAttempts ?? []), result.runId];
+  }
+
+  while (!decide().isFinal) {
+    const sampleSize = results.length - decide().tally.invalid;
+    const positions = Array.from({ length: quota - sampleSize }, (_, index) => results.length + index);
+
+    const runIdsByPosition = await series.runJobs(positions, runUnlessDecided);
+    runIds.push(...runIdsByPosition.flat());
+  }
 
   return runIds;
 }
@@ -108,22 +133,25 @@ export async function measureSizes(name: string, options: RtoOptions, caller: Ca
   const drill = await selectOneDrill(name, options, caller.cwd);
 
   const out = makeRunFolder(resolve(caller.cwd, options.out), `${SIZES_FOLDER_PREFIX}${newRunId(drill.id)}`).runDir;
-  await using series = new Series({ ...options, out }, caller);
+  const jobs = Math.min(options.jobs ?? 1, runsPerSize);
+  await using series = new Series({ ...options, jobs, out }, caller);
   const samples: SizeSample[] = [];
 
   // The largest size comes first, so that a disk that is too small is refused at once.
   for (const gigabytes of sizes.toSorted((a, b) => b - a)) {
-    const runs: SizeSample["runs"][number][] = [];
-    for (let index = 0; index < runsPerSize; index++) {
+    const indexes = Array.from({ length: runsPerSize }, (_, index) => index);
+    const runs = await series.runJobs(indexes, async (index) => {
       const heading = `${gigabytes} GB, run ${index + 1} of ${runsPerSize}`;
-      const { ledger, result } = await series.run(heading, { drill, size: gigabytes, seed: seed + index });
-      runs.push({ result, steps: entriesOf(ledger, "step"), concessions: concessionsOf(ledger, result) });
-    }
+      const spec = { drill, size: gigabytes, seed: (seed + index) % SEED_COUNT };
+
+      const { ledger, result } = await series.run(heading, spec);
+      return { result, steps: entriesOf(ledger, "step"), concessions: concessionsOf(ledger, result) };
+    });
 
     samples.push({ gigabytes, runs, copyMs: await timeOneCopy(gigabytes * 1e9) });
   }
 
-  const { markdown, outcome, svg, text } = renderSizes(samples, objective);
+  const { markdown, outcome, svg, text } = renderSizes(samples, objective, jobs);
   writeAtomically(join(out, "sizes.svg"), svg);
   writeAtomically(join(out, "sizes.md"), `${markdown}\n![Recovery time against the size of the data](sizes.svg)\n`);
   return { outcome, text, reportDir: out };

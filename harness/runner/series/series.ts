@@ -4,7 +4,7 @@ import { badInput, DrillError } from "../../core/index.ts";
 import { availableDrills } from "../load/catalogue.ts";
 import { drillUsesRunbook } from "../load/load-scenario.ts";
 import { readScenarios, type DrillSummary } from "../load/read-scenarios.ts";
-import { SEED_COUNT, type RunOptions } from "../request.ts";
+import type { RunOptions } from "../request.ts";
 import { runWithRetries } from "../suite/run-with-retries.ts";
 import type { RunSpec } from "../supervisor/run-once.ts";
 import { selectDrills } from "../load/select-drills.ts";
@@ -31,6 +31,17 @@ export async function selectOneDrill(
   return drill;
 }
 
+/** A signal has ended a run of a series. */
+export class InterruptedRunError extends DrillError {
+  /** What the run had recorded until then. Undefined if it had not started. */
+  readonly run: JudgedRun | undefined;
+
+  constructor(run?: JudgedRun) {
+    super("interrupted", "repeat", "Interrupted before there was a result.");
+    this.run = run;
+  }
+}
+
 /** A session whose runs must be comparable. */
 export class Series extends Session {
   readonly #firstRunbookByPath = new Map<string, string>();
@@ -39,12 +50,15 @@ export class Series extends Session {
   async run(heading: string, spec: RunSpec): Promise<JudgedRun> {
     this.events.info(`\n${heading}`);
     // A series has no `--retries`, so this repeats only a run that `--resume` finds interrupted.
-    const { errorCode = "environment", run } = await runWithRetries(this, { ...spec, seed: spec.seed % SEED_COUNT });
+    const { errorCode = "environment", run } = await runWithRetries(this, spec);
 
-    if (this.isInterrupted) throw new DrillError("interrupted", "repeat", "Interrupted before there was a result.");
+    if (this.isInterrupted) throw new InterruptedRunError(run);
     if (run === undefined || run.problems.length > 0) {
       throw new DrillError(errorCode, "repeat", "Stopped without a result.");
     }
+
+    // The verdicts of parallel runs do not follow their headings.
+    if (this.jobs > 1) this.events.info(`${heading} has ended (run ${run.result.runId}).`);
 
     const runbook = JSON.stringify(run.ledger.header.runbook);
     const path = spec.runbook ?? spec.drill.file;
@@ -59,5 +73,15 @@ export class Series extends Session {
 
     this.#firstRunbookByPath.set(path, runbook);
     return run;
+  }
+
+  /** @throws InterruptedRunError after a signal, since a series has no result without the runs that it left out. */
+  override async runJobs<Item, Result>(
+    items: readonly Item[],
+    job: (item: Item) => Promise<Result>,
+  ): Promise<Result[]> {
+    const results = await super.runJobs(items, job);
+    if (results.length < items.length) throw new InterruptedRunError();
+    return results;
   }
 }

@@ -15,6 +15,11 @@ interface MatrixValue {
   readonly versions: Readonly<Record<string, string>>;
 }
 
+/** One job: a run of a drill, which the runs of its corrected runbook and its controls follow. */
+interface Choice extends Pick<RunRequest, "drill" | "member" | "seed"> {
+  readonly matrixValue: MatrixValue;
+}
+
 /** Runs the drills (or one shard of them), `--jobs` at a time, and combines their results into one verdict. */
 export async function runEach(
   session: Session,
@@ -27,7 +32,7 @@ export async function runEach(
 
   let records: RunRecord[][];
   try {
-    records = await session.runJobs(drillsInShard, (drill) => runVersionsAndSeeds(session, drill, seeds));
+    records = await runChoices(session, await listChoices(session, drillsInShard, seeds));
   } catch (error) {
     const [scenario] = drills;
     if (!(error instanceof MultipleCasesError) || scenario === undefined) throw error;
@@ -57,29 +62,38 @@ function matrixOf({ matrix, with: pins = {} }: RunOptions): readonly MatrixValue
   }));
 }
 
-async function runVersionsAndSeeds(
+/** In the order of the suite's record: by drill, version, seed and member. */
+async function listChoices(
   session: Session,
-  drill: CatalogueEntry,
+  drills: readonly CatalogueEntry[],
   seeds: readonly number[],
-): Promise<RunRecord[]> {
-  const records: RunRecord[] = [];
+): Promise<readonly Choice[]> {
+  const choices: Choice[] = [];
 
-  const members = await membersOf(session, drill);
-  const choices = seeds.flatMap((seed) => members.map((member) => ({ seed, member })));
-
-  for (const matrixValue of matrixOf(session.options)) {
-    for (const choice of choices) {
-      if (session.isInterrupted) return records;
-
-      const recordsOfSeed = await runWithSeed(session, drill, choice, matrixValue);
-      records.push(...recordsOfSeed);
-
-      // A drill that cannot start with one seed will not start with the other seeds either.
-      if (recordsOfSeed[0]?.runId === null) break;
+  for (const drill of drills) {
+    const members = await membersOf(session, drill);
+    for (const matrixValue of matrixOf(session.options)) {
+      for (const seed of seeds) choices.push(...members.map((member) => ({ drill, matrixValue, seed, member })));
     }
   }
 
-  return records;
+  return choices;
+}
+
+async function runChoices(session: Session, choices: readonly Choice[]): Promise<RunRecord[][]> {
+  const unstartedChoices: Choice[] = [];
+
+  return session.runJobs(choices, async (choice) => {
+    // A drill that cannot start with one seed will not start with the other seeds either.
+    const cannotStart = unstartedChoices.some(
+      ({ drill, matrixValue }) => drill === choice.drill && matrixValue === choice.matrixValue,
+    );
+    if (cannotStart) return [];
+
+    const records = await runWithSeed(session, choice);
+    if (records[0]?.runId === null) unstartedChoices.push(choice);
+    return records;
+  });
 }
 
 /** `undefined` stands for a run in which the fault chooses its own targets. */
@@ -103,12 +117,8 @@ async function membersOf(
  * Runs the drill, then its corrected runbook (if the drill is expected to fail), then its control runs, which omit the
  * fault or the runbook. All use the same seed, so that they get the same fault and timing.
  */
-async function runWithSeed(
-  session: Session,
-  drill: CatalogueEntry,
-  { member, seed }: Pick<RunRequest, "member" | "seed">,
-  { label: version, versions }: MatrixValue,
-): Promise<RunRecord[]> {
+async function runWithSeed(session: Session, { drill, matrixValue, member, seed }: Choice): Promise<RunRecord[]> {
+  const { label: version, versions } = matrixValue;
   const { controls, debug, keep, out, practice, runbook } = session.options;
   const records: RunRecord[] = [];
   let previousResult: DrillResult | null = null;

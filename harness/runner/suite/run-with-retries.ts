@@ -85,6 +85,11 @@ async function restoreAttempts(session: Session, spec: RunSpec, place: SuitePlac
   return attempts;
 }
 
+/** Whether an earlier process of this shard has begun the run. */
+export function hasEarlierAttempt({ journal }: Session, spec: RunSpec): boolean {
+  return journal !== undefined && journal.attemptsAt(journalKey(spec, {})).length > 0;
+}
+
 function journalKey({ control, drill, member, runbookKind, seed }: RunSpec, { version }: SuitePlace): string {
   return [drill.id, version, seed, member, control, runbookKind].join("/");
 }

@@ -143,7 +143,7 @@ function requireReady(worker: WorkerProcess): MessageOf<"ready"> {
   return ready;
 }
 
-function announce(request: RunRequest, ready: MessageOf<"ready">, { cwd, events }: Session): void {
+function announce(request: RunRequest, ready: MessageOf<"ready">, { cwd, events, jobs }: Session): void {
   const { control, drill, out, runId, seed } = request;
   // On kind, a pinned etcd is only the version of its tools.
   const pinned = Object.entries(ready.versions).filter(([name]) => ready.programs.includes(name));
@@ -155,6 +155,7 @@ function announce(request: RunRequest, ready: MessageOf<"ready">, { cwd, events 
     control,
     runbookKind: ready.runbookKind,
     versions: { ...Object.fromEntries(pinned), ...versionsIn(request.with) },
+    jobs,
     usualDurationMs: usualDurationMs(drill.id, out, historyDir(cwd)),
   });
 }

@@ -69,7 +69,8 @@ interface ProgressOptions {
   readonly mode: ProgressMode;
   /** Shows every phase and command. Default: false. */
   readonly isVerbose?: boolean;
-  readonly drillId?: string;
+  /** Tells parallel runs apart. */
+  readonly runId?: string;
   /** How long earlier runs of this drill took. */
   readonly usualDurationMs?: number | undefined;
 }
@@ -276,7 +277,7 @@ export class Progress implements Disposable {
   #showStatus(elapsedMs: number): void {
     if (this.#phase === undefined || this.#isPaused) return;
 
-    const { drillId, mode, usualDurationMs } = this.#options;
+    const { mode, runId, usualDurationMs } = this.#options;
     const probedMembers = this.#services.members.filter((node) => this.#takesWritesByNode.has(node));
     const writableCount = probedMembers.filter((node) => this.#takesWritesByNode.get(node)).length;
     const activity = this.#isWaiting ? this.#describeWait(writableCount === probedMembers.length) : this.#activity;
@@ -293,7 +294,7 @@ export class Progress implements Disposable {
       this.status(`${indent}${SPINNER[this.#spinnerFrame]} ${text}`);
       this.#spinnerFrame = (this.#spinnerFrame + 1) % SPINNER.length;
     } else {
-      this.#print(mode === "notes" ? `${drillId}: ${text}` : `  still running: ${text}`);
+      this.#print(mode === "notes" ? `${runId}: ${text}` : `  still running: ${text}`);
     }
   }
 

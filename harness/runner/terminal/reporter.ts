@@ -2,38 +2,38 @@
 import { join } from "node:path";
 import { pathForDisplay, printableLines } from "../../core/index.ts";
 import type { Note, Reporter, RunBegin, RunEnd, RunError, RunProgress, Summary } from "../reporter.ts";
-import { Progress, progressModeOf, type ProgressMode } from "./progress.ts";
+import { Progress, progressModeOf } from "./progress.ts";
 import { printError, wantsColor, type OutputStream, type Terminal } from "./terminal.ts";
 
 interface TerminalReporterOptions {
   /** Gets the progress and the verdicts. Errors always go to stderr. */
   readonly output: OutputStream;
-  /** Parallel drills show no phases and steps. */
-  readonly isParallel?: boolean;
   readonly isVerbose?: boolean;
 }
 
 export class TerminalReporter implements Reporter {
   readonly #terminal: Terminal;
   readonly #output: OutputStream;
-  readonly #mode: ProgressMode;
   readonly #isVerbose: boolean;
-  readonly #notes: Progress;
+  #notes: Progress;
   readonly #progressByRunId = new Map<string, Progress>();
 
-  constructor(terminal: Terminal, { isParallel = false, isVerbose = false, output }: TerminalReporterOptions) {
+  constructor(terminal: Terminal, { isVerbose = false, output }: TerminalReporterOptions) {
     this.#terminal = terminal;
     this.#output = output;
-    this.#mode = isParallel ? "notes" : progressModeOf(output, terminal.environment);
     this.#isVerbose = isVerbose;
-    this.#notes = new Progress(output, { mode: this.#mode });
+    this.#notes = new Progress(output, { mode: progressModeOf(output, terminal.environment) });
   }
 
   onRunBegin(run: RunBegin): void {
-    const { drillId, runId, usualDurationMs } = run;
+    const { jobs, runId, usualDurationMs } = run;
     this.#notes.note(headingOf(run));
 
-    const options = { mode: this.#mode, isVerbose: this.#isVerbose, drillId, usualDurationMs };
+    // Parallel runs would overwrite each other's status line, and mix their phases and steps.
+    const mode = jobs > 1 ? "notes" : progressModeOf(this.#output, this.#terminal.environment);
+    this.#notes = new Progress(this.#output, { mode });
+
+    const options = { mode, isVerbose: this.#isVerbose, runId, usualDurationMs };
     this.#progressByRunId.set(runId, new Progress(this.#output, options));
   }
 

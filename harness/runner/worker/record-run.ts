@@ -56,7 +56,7 @@ interface WorkerContext {
 
 export async function recordRun(prepared: PreparedRun, payload: StartPayload, worker: WorkerContext): Promise<void> {
   const { filter, request, secretSources, send, signal } = worker;
-  const { earlierAttempts, engine, runDir, runId, seed } = request;
+  const { earlierAttempts, engine, jobs = 1, runDir, runId, seed } = request;
   const { downloads, image, load, origin, programs } = payload;
   const { runbook, runbookKind } = prepared;
 
@@ -101,6 +101,7 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
     ...header,
     ...(backup && { backup }),
     ...(earlierAttempts && { earlierAttempts }),
+    ...(jobs > 1 && { jobs }),
     ...(origin && { origin }),
     ...(hidesOutput && { secretSources }),
   };
