@@ -112,7 +112,6 @@ export function wakeFollowers(root: Root): void {
   using folder = tryOr(() => resolve(root, JOURNAL_FOLDER), undefined);
   if (folder === undefined) return;
 
-  // They watch this folder with inotify, and read after any event.
-  const nowSeconds = Date.now() / 1000;
-  tryOr(() => utimesSync(folder.handle, nowSeconds, nowSeconds), undefined);
+  // They watch this folder with inotify, and read after any event, even if the times stay the same.
+  tryOr(() => utimesSync(folder.handle, folder.stats.atime, folder.stats.mtime), undefined);
 }
