@@ -5,9 +5,10 @@ import { figuresOf, parseResult } from "../../harness/analysis/judge/index.ts";
 import { measureRounds, median, resultRow } from "./figures.ts";
 import { createTutorialProject, THIS_CLONE, type RunInProject } from "./tutorial-project.ts";
 
-const RTO_RUNS = 20;
-/** A statement about this share of recoveries needs all those runs, so it cannot end early. */
-const RTO_PERCENTILE = 86;
+/** A statement about such a share of recoveries needs all its runs, so it cannot end early. */
+const STATEMENT = { runs: 20, percentile: 86 };
+/** 0.8.0 runs one drill at a time, so a few runs give its time for twenty. */
+const BASELINE_STATEMENT = { runs: 5, percentile: 50 };
 
 /** Runs the two versions in turn. @param baseline the path of an installed clone of 0.8.0. */
 export async function benchTutorial(baseline: string, folder: string, rounds: number): Promise<readonly string[]> {
@@ -36,19 +37,23 @@ export async function benchTutorial(baseline: string, folder: string, rounds: nu
 /** Makes one statement with each version. Each has many runs, so there are no further rounds. */
 export async function benchRto(baseline: string, folder: string): Promise<readonly string[]> {
   const { runNew, runOld } = await createProjects(baseline, folder);
-  const args = ["rto", "restore", `--runs=${RTO_RUNS}`, `--percentile=${RTO_PERCENTILE}`, "--objective=2m", "--seed=1"];
 
-  const before = await runOld(...args);
-  const after = await runNew(...args, "--jobs=2");
+  const before = await runOld(...rtoArgumentsOf(BASELINE_STATEMENT));
+  const after = await runNew(...rtoArgumentsOf(STATEMENT), "--jobs=2");
+
+  const baselineSeconds = (before.seconds * STATEMENT.runs) / BASELINE_STATEMENT.runs;
   const recoveryRatio = medianRecoveryMsIn(join(folder, "after")) / medianRecoveryMsIn(join(folder, "before"));
+  const scaling = `scaled from ${BASELINE_STATEMENT.runs} runs of 0.8.0`;
 
   return [
-    resultRow(`\`rto --jobs 2\` with ${RTO_RUNS} runs`, [after.seconds], "s"),
-    resultRow("the same / 0.8.0, which runs one at a time", [after.seconds / before.seconds], "times", {
-      atMost: 0.45,
-    }),
+    resultRow(`\`rto --jobs 2\` with ${STATEMENT.runs} runs`, [after.seconds], "s"),
+    resultRow("the same / 0.8.0", [after.seconds / baselineSeconds], "times", { atMost: 0.45 }, scaling),
     resultRow("median recovery time / 0.8.0", [recoveryRatio], "times", { atMost: 1.1 }),
   ];
+}
+
+function rtoArgumentsOf({ percentile, runs }: typeof STATEMENT): readonly string[] {
+  return ["rto", "restore", `--runs=${runs}`, `--percentile=${percentile}`, "--objective=2m", "--seed=1"];
 }
 
 async function createProjects(baseline: string, folder: string): Promise<Record<"runNew" | "runOld", RunInProject>> {
