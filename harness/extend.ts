@@ -5,12 +5,15 @@ export {
   commandFromFile,
   definePlatform,
   findService,
+  isLoopbackUrl,
   manifestImages,
   kubeconfig,
   loadSite,
   makeAuthority,
+  minorOf,
   parseKubeconfig,
   parseOptions,
+  readDataFile,
 } from "./platform-api.ts";
 export type {
   Access,

@@ -12,7 +12,7 @@ export type {
   SecondCluster,
   SetupContext,
 } from "./sandbox/cluster/index.ts";
-export { commandFromFile, DrillError } from "./core/index.ts";
+export { commandFromFile, DrillError, isLoopbackUrl, minorOf, readDataFile } from "./core/index.ts";
 export type { SnapFiles } from "./sandbox/programs/index.ts";
 export type { Machine } from "./sandbox/machine/index.ts";
 export { findService, loadSite } from "./sandbox/site/index.ts";

@@ -7,6 +7,8 @@ export * from "./docs-path.ts";
 export * from "./error.ts";
 export * from "./exec.ts";
 export * from "./input.ts";
+export * from "./limits.ts";
+export * from "./loopback.ts";
 export * from "./match-items.ts";
 export * from "./memoize.ts";
 export * from "./outcome.ts";
@@ -19,7 +21,9 @@ export * from "./secrets.ts";
 export * from "./shell.ts";
 export * from "./spawner.ts";
 export * from "./text-file.ts";
+export * from "./typography.ts";
 export * from "./version.ts";
+export * from "./wrappers.ts";
 export * from "./go-yaml.ts";
 export * from "./yaml-file.ts";
 

@@ -10,9 +10,9 @@ export function matchesVersion(version: string, wanted: string): boolean {
   return version === wanted || minorOf(version) === wanted;
 }
 
-/** Returns `1.37` for `1.37.2`. */
+/** Returns `1.37` for `1.37.2` and for `v1.37.2+k3s1`. A text that starts with no version stays as it is. */
 export function minorOf(version: string): string {
-  return version.split(".", 2).join(".");
+  return /^v?(\d+\.\d+)/.exec(version)?.[1] ?? version;
 }
 
 /** Matches a release such as `3.5.21` or `3.6.0-rc.1`. Such a version is safe inside a URL, a file name or a go.mod. */

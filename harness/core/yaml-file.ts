@@ -1,8 +1,11 @@
 /** Parses a YAML file that the user wrote, and keeps the line of each value for messages. */
-import { isMap, isNode, isScalar, LineCounter, parseDocument, visit, type Document, type Node } from "yaml";
+import { CST, isMap, isNode, isScalar, Lexer, LineCounter, parseDocument, Parser, visit, type Document, type Node } from "yaml";
 import { z } from "zod";
 import { messageOf } from "./error.ts";
 import { badInput } from "./input.ts";
+import { LIMITS } from "./limits.ts";
+import { lineNumberAt } from "./text-file.ts";
+import { typographyProblem, withTypographyProblem } from "./typography.ts";
 
 /** A path in a YAML file, e.g. `["steps", 3, "on"]`. */
 export type YamlPath = readonly PropertyKey[];
@@ -25,10 +28,15 @@ export const YAML_BOOLEAN: z.ZodType<boolean> = z.preprocess(
  * @throws DrillError `usage` with the line of a syntax error.
  */
 export function parseYaml(file: string, text: string): YamlFile {
+  refuseDeepYaml(file, text);
+
   const lineCounter = new LineCounter();
   const document = parseDocument(text, { schema: "failsafe", lineCounter, prettyErrors: false, logLevel: "error" });
   const [error] = document.errors;
-  if (error !== undefined) throw badInput(`${file}:${lineCounter.linePos(error.pos[0]).line}: ${error.message}.`);
+  if (error !== undefined) {
+    const { line } = lineCounter.linePos(error.pos[0]);
+    throw badInput(withTypographyProblem(`${file}:${line}: ${error.message}.`, text, line));
+  }
 
   const lineOf = (path: YamlPath): number => {
     const node = keyAt(document, path) ?? document.getIn(path, true);
@@ -37,6 +45,23 @@ export function parseYaml(file: string, text: string): YamlFile {
   };
 
   return { value: valueOf(document, file, lineCounter), lineOf };
+}
+
+/** @throws DrillError `usage` if lists and maps are nested deeper than `LIMITS.nesting`. */
+export function refuseDeepYaml(file: string, text: string): void {
+  const parser = new Parser();
+
+  for (const lexeme of new Lexer().lex(text)) {
+    Array.from(parser.next(lexeme));
+
+    const depth = parser.stack.filter((token) => CST.isCollection(token)).length;
+    if (depth > LIMITS.nesting) {
+      const line = lineNumberAt(text, parser.offset - 1);
+      throw badInput(
+        `${file}:${line}: Lists and maps are nested more than ${LIMITS.nesting} levels deep. Flatten them.`,
+      );
+    }
+  }
 }
 
 /** A nested map starts on the line below its key. */
@@ -66,8 +91,14 @@ function valueOf(document: Document, file: string, lineCounter: LineCounter): un
       anchors.add(collection.anchor);
       if (key === "key") refuse(collection, "YAML reads this key as a list or a map. Put it in quotes.");
     },
-    Scalar: (_key, scalar) => {
+    Scalar: (key, scalar) => {
       anchors.add(scalar.anchor);
+
+      // YAML takes an indentation of no-break spaces for the start of the key.
+      const indentation = key === "key" && scalar.type === "PLAIN" ? /^\s*/.exec(String(scalar.value))?.[0] : "";
+      const problem = typographyProblem(indentation ?? "");
+      if (problem !== undefined) refuse(scalar, problem);
+
       if (String(scalar.value).includes("\0")) refuse(scalar, "The text has a NUL character. Remove it.");
     },
   });

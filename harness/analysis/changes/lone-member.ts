@@ -1,3 +1,4 @@
+import { isLoopbackUrl } from "../../core/index.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import type { RecordedRun } from "./recorded-run.ts";
 
@@ -15,11 +16,7 @@ export function wasAlwaysAlone({ ledger }: RecordedRun): boolean {
 
 /** Whether the only member may list itself there: on its loopback, or where it is on the user's site. */
 export function suitsLoneMember(run: RecordedRun, peerUrl: string): boolean {
-  return wasAlwaysAlone(run) && (isOnLoopback(peerUrl) || peerUrlsOnSite(run).includes(peerUrl));
-}
-
-export function isOnLoopback(url: string): boolean {
-  return ["localhost", "127.0.0.1", "[::1]"].includes(URL.parse(url)?.hostname ?? "");
+  return wasAlwaysAlone(run) && (isLoopbackUrl(peerUrl) || peerUrlsOnSite(run).includes(peerUrl));
 }
 
 /** The peer URLs that are right on the user's site, and that the drill's nodes do not have. A move makes them wrong. */

@@ -1,6 +1,6 @@
 /** A drill with a TODO comment, such as a new one with an application, is not ready although it loads. */
-import { readFileSync } from "node:fs";
 import { relative } from "node:path";
+import { readTextFile } from "../../core/index.ts";
 import type { Diagnostic } from "../../core/index.ts";
 import type { ReadContext } from "./command.ts";
 
@@ -13,7 +13,7 @@ export function todosOfDrill({ entry, terminal }: ReadContext): readonly Diagnos
 
 export function todosIn(drillFile: string, cwd: string): readonly Diagnostic[] {
   const file = relative(cwd, drillFile);
-  const lines = readFileSync(drillFile, "utf8").split("\n");
+  const lines = readTextFile(drillFile).split("\n");
   return lines.flatMap((text, index): Diagnostic[] => {
     const [, message] = TODO_COMMENT.exec(text) ?? [];
     return message === undefined ? [] : [{ rule: "todo", severity: "warning", file, line: index + 1, message }];

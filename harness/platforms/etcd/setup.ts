@@ -1,8 +1,8 @@
 /** Sets up one or two etcd clusters from a site, and starts them. */
-import { readFile } from "node:fs/promises";
 import {
   commandFromFile,
   makeAuthority,
+  readDataFile,
   type Access,
   type Authority,
   type KeyPair,
@@ -32,7 +32,7 @@ export async function setUpEtcd(context: SetupContext, setup: EtcdSetup): Promis
   const { clusters, first, options, site } = setup;
 
   // The run's id in the name lets you trace a stray certificate.
-  const authority = await makeAuthority(`drillbook ${runId}`, await readOwnAuthority(options));
+  const authority = await makeAuthority(`drillbook ${runId}`, readOwnAuthority(options));
 
   for (const [index, cluster] of clusters.entries()) {
     await prepareHosts(context, cluster, setup, authority);
@@ -50,9 +50,9 @@ export async function setUpEtcd(context: SetupContext, setup: EtcdSetup): Promis
   return { etcd: await authority.issue(clientSubjectOf(first)) };
 }
 
-async function readOwnAuthority({ authority }: EtcdOptions): Promise<KeyPair | undefined> {
+function readOwnAuthority({ authority }: EtcdOptions): KeyPair | undefined {
   if (authority === undefined) return undefined;
-  return { certificate: await readFile(authority.certificate, "utf8"), key: await readFile(authority.key, "utf8") };
+  return { certificate: readDataFile(authority.certificate), key: readDataFile(authority.key) };
 }
 
 async function prepareHosts(

@@ -1,8 +1,8 @@
 /** Validates the options `manifests` and `charts`. A chart is rendered later, once Helm has been fetched. */
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
-import { manifestImages } from "../../platform-api.ts";
+import { DrillError, manifestImages, readDataFile } from "../../platform-api.ts";
 
 const NAME = z.string().regex(/^[a-z\d](?:[a-z\d-]*[a-z\d])?$/, "expected a name such as orders, in lower case.");
 
@@ -14,9 +14,9 @@ export const MANIFEST_SCHEMA: z.ZodString = z.string().superRefine((file, contex
   }
 
   try {
-    manifestImages(readFileSync(file, "utf8"));
+    manifestImages(readDataFile(file));
   } catch (error) {
-    context.addIssue(String(error));
+    context.addIssue(error instanceof DrillError ? error.message : String(error));
   }
 });
 

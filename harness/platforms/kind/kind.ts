@@ -1,13 +1,14 @@
 /** kubeadm's control plane on kind: etcd and an API server as static pods on each node. */
-import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { z } from "zod";
 import {
   definePlatform,
   DrillError,
-  manifestImages,
   loadSite,
+  manifestImages,
+  minorOf,
   parseOptions,
+  readDataFile,
   type HelmChart,
   type Machine,
   type Platform,
@@ -89,7 +90,7 @@ export function kind(options: KindOptions = {}): Platform {
   const controlPlane = controlPlaneOf(site.kubeadm, { encryptSecrets, etcdFlags, hosts: controlPlaneHosts });
 
   if (charts.length > 0) refuseHelmStub(site);
-  const manifestTexts = manifests.map((file) => readFileSync(file, "utf8"));
+  const manifestTexts = manifests.map((file) => readDataFile(file));
 
   const { etcd, etcdctl = etcd } = site.versions;
   // The flags are checked against an etcd of the tools' version, and the site's need not be the members'.
@@ -150,7 +151,7 @@ function refuseHelmStub({ stubs }: Site): void {
 /** kind has an image for each minor version, and not for each patch release. */
 function minorVersionOf(site: Site): string | undefined {
   const version = site.versions.kubernetes ?? site.kubeadm?.kubernetesVersion;
-  return version?.split(".", 2).join(".");
+  return version === undefined ? undefined : minorOf(version);
 }
 
 /** Without a version, the tools fit the members. */

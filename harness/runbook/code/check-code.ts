@@ -14,7 +14,7 @@ import { expandMachineNames, machineNames, OWN_VARIABLE, type RunEnv } from "../
 import { checkPlaybook } from "./check-playbook.ts";
 import { checkScript, readScript, type Script } from "./check-script.ts";
 import type { Code } from "./code.ts";
-import { isTooLarge } from "./folder.ts";
+import { COPY_LIMITS, isTooLarge } from "./folder.ts";
 import { isShellScript } from "./outline.ts";
 import { hiddenSnippetsOf, snippetsOf } from "./snippets.ts";
 
@@ -53,8 +53,7 @@ export function* checkOptions(code: Code, part: RunbookPart, env: RunEnv): Itera
   const question = { severity: "question", file, line: 1 } as const;
 
   if (isTooLarge(root)) {
-    const message =
-      "This file's directory is too large to copy to the drill's machines: it has over 20,000 files or 1 GB.";
+    const message = `This file's directory is too large to copy to the drill's machines: it has over ${COPY_LIMITS}.`;
     yield {
       ...question,
       rule: "large-folder",

@@ -1,8 +1,8 @@
 /** Loads a script, a playbook or a function. */
-import { existsSync, readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
 import { isSeq, parseDocument } from "yaml";
-import { badInput, tryOr } from "../../core/index.ts";
+import { badInput, readScriptFile, readTextFile, refuseDeepYaml } from "../../core/index.ts";
 import type { CodeForm } from "../../ledger/index.ts";
 import type { CodeCall } from "./api.ts";
 import { parsePlaybook } from "./playbook-syntax.ts";
@@ -40,28 +40,38 @@ export function optionsOwnerOf({ isInstaller }: Pick<Code, "isInstaller">): stri
   return isInstaller ? "the installer's" : "the drill's";
 }
 
-/** The form of a runbook. Null for Markdown and its plan. */
-export function formOf(path: string): CodeForm | null {
-  const text = tryOr(() => readFileSync(path, "utf8"), "");
+/**
+ * The form of a runbook. Null for Markdown and its plan.
+ * @param file its name in messages.
+ * @throws DrillError `usage` if its text decides the form, and cannot be read.
+ */
+export function formOf(path: string, file: string = relative(process.cwd(), path)): CodeForm | null {
   if (/\.m?[jt]s$/.test(path)) return "function";
-  if (/\.ya?ml$/.test(path)) return isSeq(parseDocument(text).contents) ? "playbook" : null;
-  return /\.(?:ba)?sh$/.test(path) || text.startsWith("#!") ? "script" : null;
+  if (/\.(?:ba)?sh$/.test(path)) return "script";
+  if (!existsSync(path)) return null;
+
+  const text = readTextFile(path, file);
+  if (!/\.ya?ml$/.test(path)) return text.startsWith("#!") ? "script" : null;
+
+  refuseDeepYaml(file, text);
+  return isSeq(parseDocument(text).contents) ? "playbook" : null;
 }
 
 /**
  * Reads the file. The options of `call` apply if they are for its form.
- * @throws DrillError `usage` if it is missing, is not code, or is a malformed playbook.
+ * @throws DrillError `usage` if it is missing, is not code, is a malformed playbook, or is a script that Linux cannot run.
  */
 export function loadCode(path: string, file: string, call?: CodeCall): Code {
-  const text = tryOr(() => readFileSync(path, "utf8"), null);
-  if (text === null) throw badInput(`There is no file ${file}.`);
+  if (!existsSync(path)) throw badInput(`There is no file ${file}.`);
 
-  const form = formOf(path);
+  const form = formOf(path, file);
   if (form === null) {
     throw badInput(
       `${file} is not a script, playbook or function. If it is a script, add a first line such as #!/bin/bash.`,
     );
   }
+
+  const text = form === "script" ? readScriptFile(path, file) : readTextFile(path, file);
   if (form === "playbook") parsePlaybook(file, text);
 
   const options = call?.form === form ? call : undefined;

@@ -1,15 +1,16 @@
 /** The files around a script, a playbook or a function: which are copied with it, and which are part of it. */
 import { hash } from "node:crypto";
-import { globSync, lstatSync, readdirSync, realpathSync } from "node:fs";
+import { globSync, lstatSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { basename, join, matchesGlob, relative } from "node:path";
-import { isInside, readTextFile, tryOr } from "../../core/index.ts";
+import { formatBytes, isInside, LIMITS, readScriptFile, readTextFile, tryOr } from "../../core/index.ts";
 import { stateFolderPath } from "../../sandbox/machine/index.ts";
 import type { Code } from "./code.ts";
 import { inventoryFileOf } from "./inventory.ts";
 
 const NOT_COPIED = new Set([".git", ".venv", ".drillbook-cache", "node_modules", "reports", "drill-history"]);
-const MAX_FILES = 20_000;
-const MAX_BYTES = 1e9;
+
+/** The limits on the files that are copied to a machine, for messages. */
+export const COPY_LIMITS: string = `${LIMITS.copiedFiles.toLocaleString("en")} files or ${formatBytes(LIMITS.totalBytes)}`;
 
 const PARTS = "**/{*.{sh,bash,env,py,yml,yaml,j2,ts,js},*_vars/*,*_vars/*/*}";
 const ROLE_FOLDERS = new Set(["tasks", "handlers", "vars", "defaults", "templates", "meta"]);
@@ -47,7 +48,7 @@ export function globUserFiles(root: string, patterns: string | readonly string[]
   return matches.filter((name) => isUserFile(join(root, name)));
 }
 
-/** Whether the folder has more than 20,000 files or 1 GB to copy. */
+/** Whether the folder has more to copy than `COPY_LIMITS`. */
 export function isTooLarge(folder: string): boolean {
   return exceedsLimits(filesIn(folder));
 }
@@ -60,7 +61,7 @@ export function exceedsLimits(files: Iterable<string>): boolean {
   for (const file of files) {
     count++;
     bytes += lstatSync(file).size;
-    if (count > MAX_FILES || bytes > MAX_BYTES) return true;
+    if (count > LIMITS.copiedFiles || bytes > LIMITS.totalBytes) return true;
   }
   return false;
 }
@@ -109,12 +110,21 @@ export function partsOf(
     for (const reference of references) unreadByReference.delete(reference);
 
     for (const name of named.sort()) {
-      const part = mayRead(name) ? tryOr(() => readTextFile(join(root, name)), "") : "";
+      const part = mayRead(name) ? readPart(join(root, name)) : "";
       parts.set(name, part);
       sources.push(part);
     }
   }
   return parts;
+}
+
+/** Empty for what the patterns also match: a directory, a file that is gone, or large data such as a bundle of manifests. */
+function readPart(path: string): string {
+  const stats = tryOr(() => statSync(path), undefined);
+  if (stats?.isFile() !== true || stats.size > LIMITS.textBytes) return "";
+
+  const name = relative(process.cwd(), path);
+  return /\.(?:ba)?sh$/.test(path) ? readScriptFile(path, name) : readTextFile(path, name);
 }
 
 /** The word by which code refers to a file: its role, its folder of variables, or else its own name. */

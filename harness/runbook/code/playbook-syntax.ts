@@ -1,6 +1,6 @@
 /** Refuses a malformed playbook by its text alone. Ansible finds the other mistakes, on the workstation. */
 import { isAlias, isMap, isNode, isScalar, isSeq, visit, type Document, type ErrorCode } from "yaml";
-import { badInput } from "../../core/index.ts";
+import { badInput, refuseDeepYaml } from "../../core/index.ts";
 import { lineAt } from "../commands/split.ts";
 import { parseAnsibleYaml } from "./ansible-yaml.ts";
 
@@ -16,6 +16,8 @@ const TASK_LISTS = ["pre_tasks", "tasks", "post_tasks", "handlers", "block", "re
 
 /** @throws DrillError `usage`, with the line of the first problem. */
 export function parsePlaybook(file: string, source: string): ReturnType<typeof parseAnsibleYaml> {
+  refuseDeepYaml(file, source);
+
   const { document, text } = parseAnsibleYaml(source);
   const problem = firstProblem(document, text);
   if (problem === undefined) return { document, text };

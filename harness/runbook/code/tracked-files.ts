@@ -15,7 +15,7 @@ import {
 } from "../../core/index.ts";
 import type { Site } from "../../sandbox/site/index.ts";
 import { DEFAULT_REPOSITORY_PATH, type TrackedFiles } from "./code.ts";
-import { exceedsLimits, filesIn } from "./folder.ts";
+import { COPY_LIMITS, exceedsLimits, filesIn } from "./folder.ts";
 
 /** A built-in runbook needs nothing from the repository that Drillbook is installed in. */
 const BUILT_IN_RUNBOOKS = fileURLToPath(new URL("../../../scenarios", import.meta.url));
@@ -41,7 +41,7 @@ export function trackedFilesOf(site: Site | undefined, runbookFile: string, allo
 
   const paths = [...new Set(wanted)].filter((path) => isFileOrLink(join(root, path)));
   if (exceedsLimits(paths.map((path) => join(root, path)))) {
-    const problem = "there are over 20,000 files or 1 GB to copy to the workstation";
+    const problem = `there are over ${COPY_LIMITS} to copy to the workstation`;
     const fix = "List the paths that the runbook needs under trackedFiles in a site.yaml.";
     throw badInput(`${site?.file ?? runbookFile}: ${problem}. ${fix}`);
   }

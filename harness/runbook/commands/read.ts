@@ -1,7 +1,7 @@
 /** Extracts a runbook's calls to programs such as etcdctl. Unparsable commands are reported, never dropped. */
 import { posix } from "node:path";
 import { forEachChild, parse, type Command, type SyntaxNode } from "unbash";
-import { redact } from "../../core/index.ts";
+import { redact, wrapperLengthOf } from "../../core/index.ts";
 import type { RunbookCommand, StepEntry } from "../../ledger/index.ts";
 import type { CliSyntax } from "../../sandbox/store/index.ts";
 import { lineAt } from "./split.ts";
@@ -122,36 +122,8 @@ function truncateCommand(text: string): string {
   return line.length > MAX_COMMAND_LENGTH ? `${line.slice(0, MAX_COMMAND_LENGTH - 1)}${ELLIPSIS}` : line;
 }
 
-/** Wrapper programs, each with its options that take a value. */
-const WRAPPERS: Readonly<Record<string, readonly string[]>> = {
-  sudo: ["-u", "-iu", "-g", "-h", "-p", "-C", "-D", "-R", "-T"],
-  env: ["-u", "-C", "-S"],
-  command: [],
-  exec: ["-a"],
-  nohup: [],
-  nice: ["-n"],
-  ionice: ["-c", "-n"],
-  time: ["-f", "-o"],
-  timeout: ["-k", "-s"],
-  setsid: [],
-  stdbuf: ["-i", "-o", "-e"],
-  xargs: ["-n", "-I", "-P", "-L", "-d", "-a", "-E", "-s"],
-};
-
 /** Strips wrappers such as `sudo`, leaving the actual program and its arguments. */
 function withoutWrappers(words: readonly ParsedWord[]): readonly ParsedWord[] {
-  const [head, ...args] = words;
-  if (head === undefined || !Object.hasOwn(WRAPPERS, head.text)) return words;
-
-  const optionsWithValue = WRAPPERS[head.text] ?? [];
-  let index = 0;
-  while (isWrapperArgument(args[index]?.text ?? "")) {
-    index += optionsWithValue.includes(args[index]?.text ?? "") ? 2 : 1;
-  }
-  return withoutWrappers(args.slice(index));
-}
-
-/** Recognizes an option, `NAME=value` (env) and a duration (timeout). */
-function isWrapperArgument(word: string): boolean {
-  return /^-|^\w+=|^\d+(\.\d+)?[smhd]?$/.test(word);
+  const length = wrapperLengthOf(words.map(({ text }) => text));
+  return length === 0 ? words : withoutWrappers(words.slice(length));
 }

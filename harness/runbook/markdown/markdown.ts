@@ -5,6 +5,7 @@ import { isUnfinished } from "../commands/split.ts";
 import type { Block } from "./blocks.ts";
 import { codeBlock, NO_COMMANDS } from "./code-block.ts";
 import { MarkdownReader } from "./reader.ts";
+import { refuseDeepMarkdown } from "./nesting.ts";
 
 const TOP_LEVEL = { headings: [], items: [], tab: null } as const;
 
@@ -20,6 +21,8 @@ export function blocksOf(text: string, file: string): readonly Block[] {
 function splitPage(text: string, file: string): readonly Block[] {
   const lines = withoutFrontMatter(text).split(/\r\n|\r|\n/);
   if (file.endsWith(".txt")) return splitPlainText(lines);
+
+  refuseDeepMarkdown(file, lines);
 
   const blocks = new MarkdownReader(lines).read();
   const isMarkdown = blocks.some(({ kind }) => kind === "code") || /^#+ /m.test(text);

@@ -1,4 +1,5 @@
 /** Finds the names under which a runbook calls the Kubernetes API, since they may mean the load balancer. */
+import { isLoopbackHost } from "../../core/index.ts";
 import { argumentsOf, flagValuesOf } from "../commands/calls.ts";
 import { looksLikeHost } from "../markdown/hosts.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
@@ -7,7 +8,7 @@ import { ask, type Question } from "./question.ts";
 import type { RunEnv } from "./values.ts";
 
 const API_ENDPOINT = /^(?:https:\/\/)?([\w.-]+):6443(?:\/|$)/;
-const LOCAL_HOST = /^(?:127\.|0\.0\.0\.0$|kubernetes\.default\b)/;
+const LOCAL_HOST = /^(?:0\.0\.0\.0$|kubernetes\.default\b)/;
 
 /** Asks about each API endpoint that is none of the drill's machines. */
 export function* checkApiHosts(
@@ -50,5 +51,5 @@ function apiHostsIn(command: string): readonly string[] {
   ]);
 
   const hosts = words.flatMap((word) => API_ENDPOINT.exec(word)?.[1] ?? []);
-  return hosts.filter((host) => looksLikeHost(host) && !LOCAL_HOST.test(host));
+  return hosts.filter((host) => looksLikeHost(host) && !isLoopbackHost(host) && !LOCAL_HOST.test(host));
 }

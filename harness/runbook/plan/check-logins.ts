@@ -1,4 +1,5 @@
 /** Asks about an `ssh` line that takes the commands for several machines to one. */
+import { isLoopbackHost } from "../../core/index.ts";
 import { callsIn, programOf } from "../commands/list-calls.ts";
 import { shellsAfter } from "../commands/shells.ts";
 import { syntaxNodes } from "../commands/split.ts";
@@ -8,13 +9,11 @@ import type { CommandInContext } from "./check-planned-command.ts";
 import { ask, type Question } from "./question.ts";
 import { OWN_VARIABLE, runsOnSeveral, variablesReadBy, type RunEnv } from "./values.ts";
 
-const LOCAL_HOST = /^(?:localhost$|127\.)/;
-
 /** With `on: each member`, `ssh etcd-1` and then `systemctl stop etcd` stops one member three times. */
 export function* checkLogin(inContext: CommandInContext, env: RunEnv | null): Iterable<Question> {
   const { location, planned, source, written } = inContext;
   const [target] = sshTargetsOf(planned.command);
-  if (target === undefined || LOCAL_HOST.test(target) || !runsOnSeveral(planned, env)) return;
+  if (target === undefined || isLoopbackHost(target) || !runsOnSeveral(planned, env)) return;
 
   const opensShell = shellsAfter(planned).length > planned.shells.length;
   const hasFixedTarget = opensShell && !target.includes(ELLIPSIS);

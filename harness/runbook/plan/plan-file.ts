@@ -13,6 +13,7 @@ import {
   didYouMean,
   parseYaml,
   readTextFile,
+  refuseUnrunnableScript,
   tryOr,
   YAML_BOOLEAN,
 } from "../../core/index.ts";
@@ -310,6 +311,8 @@ export function readSource(
       if (name !== undefined && existsSync(beside(name))) scripts[name] ??= loadNamedAt([list, index, "run"], name);
     }
   }
+
+  for (const [name, script] of Object.entries(scripts)) refuseUnrunnableScript(script, formatPath(beside(name)));
 
   if (planPath !== path) return { ...parsed, scripts, file: formatPath(path), text: load(path) };
 

@@ -2,7 +2,7 @@
 import { hash } from "node:crypto";
 import { lstatSync, readlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { fileHash, isInside, readTextFile, realPathOf, tryOr } from "../../core/index.ts";
+import { decodeText, fileHash, isInside, readTextFile, realPathOf, tryOr } from "../../core/index.ts";
 import type { ShardOrigin } from "../../analysis/judge/index.ts";
 import { git, gitList, repositoryRootOf, treeOf } from "./repository.ts";
 
@@ -83,7 +83,8 @@ export function untrackedPaths(root: string): readonly string[] {
 
 /** Returns a file's text in a ref, or else in the working tree. @throws if that version lacks the file. */
 export function textAt(ref: string | undefined, path: string, root: string): string {
-  return ref === undefined ? readTextFile(join(root, path)) : git(root, ["show", `${treeOf(ref, root)}:${path}`]);
+  if (ref === undefined) return readTextFile(join(root, path));
+  return decodeText(Buffer.from(git(root, ["show", `${treeOf(ref, root)}:${path}`])), path);
 }
 
 /** Returns the hunks of one file's unified diff. Empty if no line has changed, as for a binary file or a new mode. */

@@ -1,9 +1,18 @@
 /** Finds scenarios: folders that define one or more drills. */
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
-import { badInput, CONFIG_FILE, DrillError, isInside, messageOf, parseInput, tryOr } from "../../core/index.ts";
+import {
+  badInput,
+  CONFIG_FILE,
+  DrillError,
+  isInside,
+  messageOf,
+  parseInput,
+  readTextFile,
+  tryOr,
+} from "../../core/index.ts";
 import { namesIn } from "../results/run-folder.ts";
 
 /** A drill's name and location. */
@@ -54,7 +63,7 @@ export function readProjectConfig(cwd: string): z.infer<typeof CONFIG_SCHEMA> | 
   if (!existsSync(file)) return null;
 
   try {
-    return parseInput(CONFIG_FILE, CONFIG_SCHEMA, JSON.parse(readFileSync(file, "utf8")));
+    return parseInput(CONFIG_FILE, CONFIG_SCHEMA, JSON.parse(readTextFile(file, CONFIG_FILE)));
   } catch (error) {
     throw error instanceof DrillError ? error : badInput(`${CONFIG_FILE}: ${messageOf(error)}`);
   }

@@ -1,8 +1,5 @@
 import { createContext, runInContext } from "node:vm";
-import { badInput, messageOf } from "../../core/index.ts";
-
-/** A long runbook takes about a second. */
-const TIMEOUT_MS = 30_000;
+import { badInput, LIMITS, messageOf } from "../../core/index.ts";
 
 const context = createContext();
 
@@ -11,7 +8,7 @@ const context = createContext();
  * the stack or take hours. The timeout of node:vm also interrupts a regular expression.
  * @throws DrillError `usage` in both cases.
  */
-export function withinLimits<T>(file: string, analyze: () => T, timeoutMs: number = TIMEOUT_MS): T {
+export function withinLimits<T>(file: string, analyze: () => T, timeoutMs: number = LIMITS.readMs): T {
   context["analyze"] = analyze;
   try {
     return runInContext("analyze()", context, { timeout: timeoutMs, displayErrors: false }) as T;

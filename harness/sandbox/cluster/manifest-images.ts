@@ -1,6 +1,7 @@
 /** Finds the images that the host must load into the nodes for a manifest's pods. */
 import { parseAllDocuments } from "yaml";
 import { z } from "zod";
+import { refuseDeepYaml } from "../../core/index.ts";
 
 const CONTAINER_LISTS = new Set(["containers", "initContainers"]);
 const CONTAINER_SCHEMA = z.object({ image: z.string() });
@@ -8,8 +9,11 @@ const CONTAINER_SCHEMA = z.object({ image: z.string() });
 /**
  * Lists the images of all pods and pod templates in a text of YAML or JSON, for `kind.podImages`.
  * @throws SyntaxError if the text is invalid. The message quotes none of it, because it may hold a Secret.
+ * @throws DrillError `usage` if it is nested too deeply.
  */
 export function manifestImages(manifest: string): readonly string[] {
+  refuseDeepYaml("manifest", manifest);
+
   return parseAllDocuments(manifest, { merge: true, uniqueKeys: false }).flatMap((document) => {
     const [error] = document.errors;
     if (error !== undefined) throw new SyntaxError(error.message.split("\n")[0]);

@@ -6,6 +6,7 @@ import { generateKeyPairSync, randomUUID } from "node:crypto";
 import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { execa } from "execa";
+import { minorOf } from "../../core/index.ts";
 
 export interface TrialRequest {
   readonly snapshot: string;
@@ -137,10 +138,6 @@ async function listStoredResources(aggregated: readonly string[]): Promise<ApiRe
   }
 
   return lists;
-}
-
-function minorOf(version: string): string {
-  return /\d+\.\d+/.exec(version)?.[0] ?? "";
 }
 
 async function listEverything(): Promise<ApiReport> {

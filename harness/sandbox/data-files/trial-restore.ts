@@ -2,13 +2,13 @@
 // Not execa: the worker must inherit the private folder's pipe as a plain socket, not through a piped stream.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { extname, join, resolve } from "node:path";
 import { text as readText } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { parse } from "yaml";
 import { z } from "zod";
-import { badInput, docsPath, DrillError, plural, tryOr, unique } from "../../core/index.ts";
+import { badInput, docsPath, DrillError, plural, readTextFile, tryOr, unique } from "../../core/index.ts";
 import { versionProblem, type BackupContents } from "./index.ts";
 import { privateFolder, isolationCommand } from "../machine/index.ts";
 import { isMissingInVersion, resolvePrograms } from "../programs/index.ts";
@@ -132,11 +132,10 @@ function isKms(key: string): boolean {
 
 /** Reads the configuration without its KMS providers, since the socket of a plugin would be a way out. */
 function readConfig(file: string, cwd: string): EncryptionConfig {
+  const text = readTextFile(resolve(cwd, file), `--encryption-config ${file}`);
+
   // A parser's message would quote the keys.
-  const config = tryOr(
-    () => CONFIG_SCHEMA.parse(parse(readFileSync(resolve(cwd, file), "utf8"), { logLevel: "error" })),
-    null,
-  );
+  const config = tryOr(() => CONFIG_SCHEMA.parse(parse(text, { logLevel: "error" })), null);
   if (config === null) throw badInput(`--encryption-config ${file}: expected a readable EncryptionConfiguration.`);
 
   for (const resource of config.resources) {

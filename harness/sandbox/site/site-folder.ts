@@ -5,17 +5,15 @@ import { dirname, join, relative, resolve } from "node:path";
 import {
   badInput,
   CONFIG_FILE,
+  formatBytes,
   isIgnored,
   isInside,
+  LIMITS,
   locateInProject,
   readTextFile,
   workTreeOf,
 } from "../../core/index.ts";
 import type { SiteFile } from "./site.ts";
-
-const MAX_FILE_MEGABYTES = 100;
-/** Links to folders can multiply a few files. */
-const MAX_ENTRIES = 10_000;
 
 /** Paths are relative to the site's folder. */
 export class SiteFolder {
@@ -23,6 +21,7 @@ export class SiteFolder {
   readonly path: string;
   readonly #project: string;
   #entryCount = 0;
+  #byteCount = 0;
 
   /** @param base the folder that `path` is relative to, and whose project the site must be in. */
   constructor(path: string, base: string) {
@@ -62,11 +61,15 @@ export class SiteFolder {
 
     const visit = (path: string, ancestors: readonly string[]): void => {
       const realPath = this.locate(folder + path);
-      if (ancestors.includes(realPath) || ++this.#entryCount > MAX_ENTRIES) {
-        throw badInput(`${this.nameOf(folder + path)}: the site has a symlink loop, or over ${MAX_ENTRIES} files.`);
+      if (ancestors.includes(realPath)) throw badInput(`${this.nameOf(folder + path)} is a symlink loop. Remove it.`);
+
+      const names = this.list(folder + path);
+      this.#entryCount += names.length;
+      if (this.#entryCount > LIMITS.siteEntries) {
+        throw this.#tooLarge(folder + path, `${LIMITS.siteEntries.toLocaleString("en")} files and directories`);
       }
 
-      for (const name of this.list(folder + path)) {
+      for (const name of names) {
         const child = `${path}/${name}`;
         if (this.isFolder(folder + child)) {
           visit(child, [...ancestors, realPath]);
@@ -84,13 +87,21 @@ export class SiteFolder {
     const realPath = this.locate(path);
     const stats = statSync(realPath);
     if (!stats.isFile()) throw badInput(`${this.nameOf(path)} is not a regular file. Remove it.`);
-    if (stats.size > MAX_FILE_MEGABYTES * 1e6) {
-      throw badInput(`${this.nameOf(path)} has more than ${MAX_FILE_MEGABYTES} MB. Remove it.`);
+    if (stats.size > LIMITS.dataBytes) {
+      throw badInput(`${this.nameOf(path)} has more than ${formatBytes(LIMITS.dataBytes)}. Remove it.`);
     }
 
+    this.#byteCount += stats.size;
+    if (this.#byteCount > LIMITS.totalBytes) throw this.#tooLarge(path, formatBytes(LIMITS.totalBytes));
+
+    // The machine gets the file byte for byte, so a byte order mark stays.
     const bytes = readFileSync(realPath);
     const isExecutable = (stats.mode & 0o100) !== 0;
     return { content: isUtf8(bytes) ? bytes.toString() : bytes, mode: isExecutable ? 0o755 : 0o644 };
+  }
+
+  #tooLarge(path: string, limit: string): Error {
+    return badInput(`${this.nameOf(path)}: the site has more than ${limit}. Remove the files that no drill needs.`);
   }
 
   #resolveInProject(path: string): string {

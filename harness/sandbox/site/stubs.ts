@@ -1,5 +1,6 @@
 /** Reads the entries of `stubs`. See docs/reference/site.md. */
 import { posix } from "node:path";
+import { isLoopbackHost } from "../../core/index.ts";
 import type { SiteHost, SiteStub } from "./site.ts";
 
 const UNIT_TYPE = /\.(?:service|socket|timer)$/;
@@ -64,8 +65,9 @@ function urlProblem(origin: string, hosts: readonly SiteHost[]): string | undefi
   const isOfSite = names.some((name) => name.toLowerCase() === hostname);
   // The last three are the drill's own network, and kind's Services and pods.
   const isOfEveryDrill =
-    /^(?:localhost|workstation|kubernetes(?:\.default)?)$|\.(?:svc|cluster\.local)$/.test(hostname) ||
-    /^(?:0\.0|127\.\d+|198\.1[89]|10\.96|10\.244)\.\d+\.\d+$/.test(hostname);
+    isLoopbackHost(hostname) ||
+    /^(?:workstation|kubernetes(?:\.default)?)$|\.(?:svc|cluster\.local)$/.test(hostname) ||
+    /^(?:0\.0|198\.1[89]|10\.96|10\.244)\.\d+\.\d+$/.test(hostname);
   return isOfSite || isOfEveryDrill
     ? `no stub may replace ${hostname}: it is part of the drill. Remove it.`
     : undefined;

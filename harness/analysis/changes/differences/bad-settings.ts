@@ -2,6 +2,7 @@
  * The changes of a setting that do harm although the cluster looks healthy. See
  * https://etcd.io/docs/v3.6/op-guide/configuration/ and the `--help` of Kubernetes' components.
  */
+import { isLoopbackHost } from "../../../core/index.ts";
 import { isSwitchedOn, type ChangedValue } from "../settings.ts";
 
 interface BadChange {
@@ -179,9 +180,9 @@ function opensPlainListener({ newValue, oldValue }: ChangedValue): boolean {
   const hadTls = oldUrls.length > oldPlainUrls.length;
 
   const wasOpen = (url: ListedUrl): boolean => {
-    if (isLocal(url)) return oldPlainUrls.length > 0;
+    if (isLoopbackHost(url.host)) return oldPlainUrls.length > 0;
 
-    const oldListeners = oldPlainUrls.filter((old) => !isLocal(old));
+    const oldListeners = oldPlainUrls.filter((old) => !isLoopbackHost(old.host));
     if (!hadTls) return oldListeners.length > 0;
 
     return oldListeners.some(({ host, port }) => port === url.port && (isWildcard(host) || !isWildcard(url.host)));
@@ -190,16 +191,13 @@ function opensPlainListener({ newValue, oldValue }: ChangedValue): boolean {
   return listedUrls(newValue).some((url) => url.isPlain && !wasOpen(url));
 }
 
-function isLocal({ host }: ListedUrl): boolean {
-  return host.startsWith("127.") || host === "[::1]";
-}
-
 function isWildcard(host: string): boolean {
   return host === "0.0.0.0" || host === "[::]";
 }
 
 function becomesLoopback({ newValue, oldValue }: ChangedValue): boolean {
-  const isLoopback = (value: string | undefined): boolean => listedUrls(value).every(isLocal);
+  const isLoopback = (value: string | undefined): boolean =>
+    listedUrls(value).every(({ host }) => isLoopbackHost(host));
   return isLoopback(newValue) && !isLoopback(oldValue);
 }
 

@@ -1,5 +1,5 @@
 /** Checks for problems after the recovery: damage that remains, a panic, an old member that rejoins, or a failing upgrade. */
-import { listOf, plural, unique } from "../../../core/index.ts";
+import { listOf, minorOf, plural, unique } from "../../../core/index.ts";
 import { effectiveSettings, listHosts, type EntryOf } from "../../../ledger/index.ts";
 import { restartEndEntry } from "../../measure/index.ts";
 import {
@@ -167,7 +167,7 @@ export const AFTER_RECOVERY_CHECKS = {
       if (crashedMembers.length > 0 && !oldDataTestFailed) {
         const crashedHosts = listHosts(ledger, crashedMembers);
         const error = extractErrorField(crashedMembers[0]?.fatalLine ?? "");
-        const oldMinorVersion = oldProgram.version.split(".", 2).join(".");
+        const oldMinorVersion = minorOf(oldProgram.version);
         return failed(
           `The recovered cluster cannot be upgraded: ${newRelease} does not start on the data of ${crashedHosts} (${error}), although ${oldProgram.version} did. ` +
             `If that is not the latest ${oldMinorVersion} release, drill again with the latest one, to see whether it has the same problem.`,

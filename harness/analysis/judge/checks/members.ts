@@ -1,6 +1,6 @@
 /** Checks the membership and the settings that members report after the recovery. */
-import { isOnLoopback, lastKnownStatus, suitsLoneMember, type KnownStatus } from "../../changes/index.ts";
-import { formatBytes, plural, unique } from "../../../core/index.ts";
+import { lastKnownStatus, suitsLoneMember, type KnownStatus } from "../../changes/index.ts";
+import { formatBytes, isLoopbackUrl, plural, unique } from "../../../core/index.ts";
 import { listHosts, type MemberStatus } from "../../../ledger/index.ts";
 import { statusOf, nodeEntriesAt } from "../../measure/index.ts";
 import {
@@ -60,7 +60,7 @@ export const MEMBER_CHECKS = {
       const silentNodes = nodes.filter((node) =>
         replies.every((status) => status.node !== node || status.members === null),
       );
-      const loopbackUrl = replies.flatMap((status) => toleratedUrlOf(status, evidence) ?? []).find(isOnLoopback);
+      const loopbackUrl = replies.flatMap((status) => toleratedUrlOf(status, evidence) ?? []).find(isLoopbackUrl);
       if (silentNodes.length === 0 && loopbackUrl !== undefined) {
         return {
           ...passed("The cluster's only member lists no other members."),

@@ -1,9 +1,9 @@
 /** Compares a backup with the checksum files beside it, as `sha256sum -c` in a runbook would. */
 import { createHash } from "node:crypto";
-import { createReadStream, readFileSync } from "node:fs";
+import { createReadStream } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { tryOr } from "../../../core/index.ts";
+import { readTextFile, tryOr } from "../../../core/index.ts";
 import type { FolderEntry } from "./list-folder.ts";
 
 /** A file that may list checksums. This also fits other files, such as summary.txt. */
@@ -60,7 +60,7 @@ export async function findChecksumProblems(
 }
 
 async function compare(backup: string, checksumFile: string): Promise<ChecksumProblem["kind"] | undefined> {
-  const checksums = parseChecksums(tryOr(() => readFileSync(checksumFile, "utf8"), ""));
+  const checksums = parseChecksums(tryOr(() => readTextFile(checksumFile), ""));
   const isOwnFile = checksumFile.startsWith(`${backup}.`) && CERTAIN_NAME.test(checksumFile.slice(backup.length + 1));
 
   // A job may append a line for each run. sha256sum calls its standard input "-".

@@ -1,4 +1,5 @@
 /** Reads the applied index and revision from etcd's database (server/storage/schema/bucket.go, cindex.go; mvcc/revision.go). */
+import { minorOf, WHOLE_VERSION } from "../../../core/index.ts";
 import type { Inspector, ViewedFile } from "../folder-view.ts";
 import type { EtcdBackendState } from "../report.ts";
 import { walkBoltDatabase, type KeyValueVisitor } from "./bolt.ts";
@@ -13,7 +14,7 @@ export function readBackend(folder: Inspector, file: ViewedFile, onKey?: KeyValu
   const visit: KeyValueVisitor = (bucket, key, value) => {
     onKey?.(bucket, key, value);
     if (bucket === "cluster" && String(key) === "clusterVersion") {
-      clusterVersion = /^\d+\.\d+/.exec(String(value))?.[0] ?? null;
+      clusterVersion = WHOLE_VERSION.test(String(value)) ? minorOf(String(value)) : null;
     }
     if (bucket === "meta") meta.set(String(key), value);
     if (bucket !== "key") return;

@@ -1,6 +1,6 @@
 /** A new install of MicroK8s has its datastore on loopback, until another node joins it. */
 import { addressIn } from "../../data-files/dqlite/read.ts";
-import { tryOr } from "../../../core/index.ts";
+import { isLoopbackUrl, tryOr } from "../../../core/index.ts";
 import type { ClusterNode } from "../store.ts";
 import { peerUrlOf } from "./status.ts";
 
@@ -30,6 +30,5 @@ function storedAddressOf({ dataDir, disk }: ClusterNode): string | undefined {
 }
 
 function isLoopback(address: string): boolean {
-  const host = URL.parse(peerUrlOf(address))?.hostname;
-  return host === "127.0.0.1" || host === "localhost";
+  return isLoopbackUrl(peerUrlOf(address));
 }

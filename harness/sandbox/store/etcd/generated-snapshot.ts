@@ -8,7 +8,7 @@ import { pipeline } from "node:stream/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
 import { execa } from "execa";
-import { DrillError, formatBytes, messageOf, ownFolder, ownFolderPath } from "../../../core/index.ts";
+import { DrillError, formatBytes, messageOf, minorOf, ownFolder, ownFolderPath } from "../../../core/index.ts";
 import { privateFolder } from "../../machine/index.ts";
 import { openChannel, type Channel } from "./channel.ts";
 import { generatedKeyCountFor, GENERATOR_VERSION, writeGeneratedKeys } from "./generated-keys.ts";
@@ -38,7 +38,7 @@ export async function generatedSnapshot(gigabytes: number, options: GenerateOpti
   const keyCount = generatedKeyCountFor(gigabytes);
 
   // etcd refuses the database of a later minor version.
-  const minorVersion = options.etcd.version.split(".", 2).join(".");
+  const minorVersion = minorOf(options.etcd.version);
   const name = `v${GENERATOR_VERSION}-etcd-${minorVersion}-${keyCount}-keys`;
 
   const cached = await findInCache(cache, name);

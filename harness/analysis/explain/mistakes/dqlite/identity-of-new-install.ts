@@ -1,3 +1,4 @@
+import { isLoopbackUrl } from "../../../../core/index.ts";
 import { stepsOf } from "../../../changes/index.ts";
 import { listHosts } from "../../../../ledger/index.ts";
 import { membersOf, membersWithCopiedData, type MemberFacts } from "../../facts/members.ts";
@@ -26,5 +27,5 @@ export const identityOfNewInstall: Mistake = {
 };
 
 function isOnLoopback({ start }: MemberFacts): boolean {
-  return start?.settings["db"]?.startsWith("127.0.0.1:") === true;
+  return isLoopbackUrl(`https://${start?.settings["db"] ?? ""}`);
 }
