@@ -4,12 +4,14 @@ import type { ClusterNames } from "./default-site.ts";
 import { withFlags } from "./flags.ts";
 import { LAYOUT } from "./layout.ts";
 import { readMember, type EtcdMember } from "./member.ts";
+import { refuseMissingMembers } from "./missing-members.ts";
+import { networkStubsOf } from "./required-units.ts";
 import type { EtcdOptions } from "./options.ts";
 import { refuseUnsupported } from "./refuse-unsupported.ts";
 
 /** A site with what its hosts' settings say. */
 export interface EtcdSite {
-  /** Its files include the drill's flags. */
+  /** Its files include the drill's flags, and its stubs the network services that the members require. */
   readonly site: Site;
   /** By the name of the host, for each that has an etcd service: also a spare. */
   readonly memberByHost: ReadonlyMap<string, EtcdMember>;
@@ -33,13 +35,15 @@ export function readEtcdSite(given: Site, flagsOf: (host: string) => readonly st
   if (first === undefined) {
     const example = `${hosts[0]?.folder}/etc/systemd/system/etcd.service`;
     const problem = `${given.file}: no member's unit starts a program named etcd`;
-    const limit = "A drill does not support etcd in a container, behind a script or under another name";
+    const limit =
+      "A drill does not support etcd in a container, under another name, or behind a script that computes its settings";
     const alternative = given.install === undefined ? `, or add a unit such as ${example}` : "";
     const fix = `Put etcd itself into the unit's ExecStart=${alternative}`;
     throw new DrillError("usage", "input", `${problem}. ${limit}. ${fix}.`);
   }
 
-  const site = { ...given, hosts };
+  const site = { ...given, hosts, stubs: [...given.stubs, ...networkStubsOf(members, given)] };
+  refuseMissingMembers(members, site);
   refuseUnsupported(members, site);
   return { site, memberByHost: new Map(members.map((member) => [member.host.name, member])), first };
 }

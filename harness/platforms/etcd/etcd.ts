@@ -9,6 +9,7 @@ import type { EtcdMember } from "./member.ts";
 import { checkMemberFlags, parseEtcdOptions, type EtcdOptions } from "./options.ts";
 import { filesOf, installHost, removeUnusedAccount } from "./prepare-host.ts";
 import { overrideAllRealTimePriorities, realTimeDirectivesOf } from "./real-time.ts";
+import { refuseFlagOfOldVersion } from "./refuse-unsupported.ts";
 import { setUpEtcd } from "./setup.ts";
 import { switchToNextVersion } from "./upgrade.ts";
 
@@ -36,6 +37,9 @@ export function etcd(input: EtcdOptions = {}): Platform {
   const [cluster, secondCluster] = clusters;
 
   checkMemberFlags(memberFlags, [...memberByHost.keys()]);
+  if ((options.version ?? options.image ?? site.versions.etcd) === undefined) {
+    refuseFlagOfOldVersion(memberByHost.values(), site);
+  }
   if (options.auth === true && !first.client.hasTls) {
     throw new DrillError(
       "usage",

@@ -43,7 +43,8 @@ export function variableNameOf(name: string): string {
   return name.toUpperCase().replaceAll("-", "_");
 }
 
-function parseFlag(flag: string): { readonly name: string; readonly value: string } {
+/** The name is empty for a word that is no flag. */
+export function parseFlag(flag: string): { readonly name: string; readonly value: string } {
   const [, name = "", value = "true"] = /^--?([\w-]+)(?:=(.*))?$/.exec(flag) ?? [];
   return { name, value };
 }

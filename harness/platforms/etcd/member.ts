@@ -1,6 +1,6 @@
 /** Reads from a host's unit and settings what a drill must know about its member. */
 import { posix } from "node:path";
-import { DrillError, findService, type SiteHost, type SiteService } from "../../platform-api.ts";
+import { DrillError, findService, isLoopbackUrl, type SiteHost, type SiteService } from "../../platform-api.ts";
 
 /** A host with an etcd service. Paths are absolute, and those on the machine. */
 export interface EtcdMember {
@@ -36,7 +36,6 @@ interface Listener {
 const DEFAULT_CLIENT_URL = "http://localhost:2379";
 const DEFAULT_PEER_URL = "http://localhost:2380";
 
-const LOOPBACK_HOSTS = new Set(["localhost", "127.0.0.1", "[::1]"]);
 const ANY_ADDRESS_HOSTS = new Set(["0.0.0.0", "[::]"]);
 
 /**
@@ -104,7 +103,7 @@ function urlsIn(service: SiteService, setting: string): readonly URL[] {
 
 function listenerOf(setting: string, host: SiteHost, service: SiteService, defaultUrl: string): Listener {
   const urls = urlsIn(service, setting).filter(({ protocol }) => protocol.startsWith("http"));
-  const remoteUrls = urls.filter(({ hostname }) => !LOOPBACK_HOSTS.has(hostname));
+  const remoteUrls = urls.filter(({ href }) => !isLoopbackUrl(href));
   for (const url of remoteUrls) {
     if (!ANY_ADDRESS_HOSTS.has(url.hostname)) requireOwnHost(url, setting, host, service);
   }
@@ -116,7 +115,7 @@ function listenerOf(setting: string, host: SiteHost, service: SiteService, defau
 
 function peerUrlsOf(host: SiteHost, service: SiteService, peer: Listener): readonly string[] {
   const setting = "initial-advertise-peer-urls";
-  const remoteUrls = urlsIn(service, setting).filter(({ hostname }) => !LOOPBACK_HOSTS.has(hostname));
+  const remoteUrls = urlsIn(service, setting).filter(({ href }) => !isLoopbackUrl(href));
   for (const url of remoteUrls) requireOwnHost(url, setting, host, service);
 
   const advertised = listIn(service, setting);
@@ -124,11 +123,6 @@ function peerUrlsOf(host: SiteHost, service: SiteService, peer: Listener): reado
 
   // A member with data ignores the setting, so a running cluster may lack it.
   return [urlOf(peer, peer.isRemote ? (host.address ?? host.name) : "localhost")];
-}
-
-/** Whether the URL leads only to the machine on which it is used. */
-export function isLoopbackUrl(url: string): boolean {
-  return LOOPBACK_HOSTS.has(URL.parse(url)?.hostname ?? "");
 }
 
 function requireOwnHost({ hostname }: URL, setting: string, host: SiteHost, service: SiteService): void {

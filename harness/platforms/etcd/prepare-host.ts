@@ -103,7 +103,9 @@ function packageCommands(member: EtcdMember, keys: readonly string[]): readonly 
 }
 
 function isShared(folder: string): boolean {
-  return ["/", "/home", "/mnt", "/opt", "/root", "/srv", "/var", "/var/lib"].includes(folder);
+  return ["/", "/home", "/mnt", "/opt", "/root", "/srv", "/usr/local", "/usr/local/var", "/var", "/var/lib"].includes(
+    folder,
+  );
 }
 
 function logFilesOf({ service, workingDir }: EtcdMember): readonly string[] {

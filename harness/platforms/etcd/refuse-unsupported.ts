@@ -1,7 +1,8 @@
 /** Rejects the settings of a site's members that a drill does not support, before anything starts. */
-import { posix } from "node:path";
-import type { Site } from "../../platform-api.ts";
-import { isLoopbackUrl, refusal, type EtcdMember } from "./member.ts";
+import { isLoopbackUrl, type Site } from "../../platform-api.ts";
+import { parseFlag, variableNameOf } from "./flags.ts";
+import { refusal, type EtcdMember } from "./member.ts";
+import { missingUnitsOf } from "./required-units.ts";
 
 const NO_DISCOVERY = "the drill has no discovery service";
 
@@ -25,7 +26,8 @@ const UNSUPPORTED_DIRECTIVES = [
   { key: "RootImage", value: /./, reason: "Drillbook cannot find etcd's files under a different root directory" },
 ];
 
-const SYSTEM_FOLDERS = /^\/(?:bin|dev|lib\w*|proc|run|sbin|sys|tmp|usr|var\/run)(?:\/|$)/;
+const SYSTEM_FOLDERS = /^\/(?:$|usr\/local$|(?:bin|dev|lib\w*|proc|sbin|sys|usr(?!\/local\/))(?:\/|$))/;
+const VOLATILE_FOLDERS = /^\/(?:run|tmp|var\/run)(?:\/|$)/;
 
 /** @throws DrillError `usage` for the first problem, at the place of the member's `ExecStart=`. */
 export function refuseUnsupported(members: readonly EtcdMember[], site: Site): void {
@@ -33,12 +35,26 @@ export function refuseUnsupported(members: readonly EtcdMember[], site: Site): v
     const [problem] = [
       ...loopbackProblems(member, members),
       ...settingProblems(member),
+      ...shadowedVariableProblems(member),
       ...unitProblems(member),
       ...(site.install === undefined ? problemsOfCopiedHost(member, site) : []),
-      ...pathProblems(member),
+      ...pathProblems(member, site),
       ...differences(member, members),
     ];
     if (problem !== undefined) throw refusal(member.service, problem);
+  }
+}
+
+/**
+ * Drillbook's default etcd has no flag `--enable-v2`, since 3.6 has removed it.
+ * @throws DrillError `usage` if a member has that flag. Call it if nothing chooses a version.
+ */
+export function refuseFlagOfOldVersion(members: Iterable<EtcdMember>, site: Site): void {
+  for (const { service } of members) {
+    if (!service.command.some((word) => parseFlag(word).name === "enable-v2")) continue;
+
+    const fix = `Add your version to ${site.file}, such as \`versions: { etcd: 3.5.21 }\``;
+    throw refusal(service, `etcd 3.6 has removed --enable-v2, and the site does not say which etcd it has. ${fix}.`);
   }
 }
 
@@ -68,8 +84,24 @@ function* settingProblems({ client, peer, service: { settings } }: EtcdMember): 
   if (peer.hasTls && !hasPeerCertificate) yield "etcd serves peers by https, and has no peer-cert-file.";
 }
 
+/** etcd exits at once (pkg/flags/flag.go, verifyEnv). With a configuration file, it does not look at its variables. */
+function* shadowedVariableProblems({ service: { command, configFile, variables } }: EtcdMember): Generator<string> {
+  if (configFile !== undefined) return;
+
+  for (const { name } of command.map(parseFlag)) {
+    const variable = `ETCD_${variableNameOf(name)}`;
+    if (Object.hasOwn(variables, variable)) {
+      yield `etcd 3.4 and later refuse to start with both --${name} and ${variable}. Remove one of them.`;
+    }
+  }
+}
+
 function* unitProblems({ service: { directives, name } }: EtcdMember): Generator<string> {
   if (name.includes("@")) yield `a drill cannot run the template ${name}.service. Give the unit a plain name.`;
+
+  if ((directives["ExecStart"]?.length ?? 0) > 1 && directives["Type"]?.at(-1) !== "oneshot") {
+    yield "systemd refuses a second ExecStart=. To replace the first, put an empty ExecStart= above this one.";
+  }
 
   for (const { key, reason, value } of UNSUPPORTED_DIRECTIVES) {
     const given = directives[key]?.at(-1);
@@ -94,25 +126,10 @@ function* generatedFileProblems({ service: { settings } }: EtcdMember): Generato
   }
 }
 
-function* missingUnitProblems({ host, service: { directives } }: EtcdMember, site: Site): Generator<string> {
-  const known = new Set([
-    ...Object.keys(host.files).map((path) => posix.basename(path)),
-    ...site.stubs.map((stub) => stub.name),
-    ...(host.mounts ?? []).map(mountUnitOf),
-  ]);
-  for (const key of ["Requires", "Requisite", "BindsTo"]) {
-    const units = directives[key]?.flatMap((value) => value.split(/\s+/)) ?? [];
-    const missing = units.find((unit) => !unit.endsWith(".target") && !known.has(unit));
-    if (missing !== undefined) {
-      yield `${key}= names ${missing}, which the site lacks. Add its file, or list it in stubs.`;
-    }
+function* missingUnitProblems(member: EtcdMember, site: Site): Generator<string> {
+  for (const { key, unit } of missingUnitsOf(member, site)) {
+    yield `${key}= names ${unit}, which the site lacks. Add its file, or list it in stubs.`;
   }
-}
-
-/** `var-lib-etcd.mount` for /var/lib/etcd (systemd.unit(5)). systemd has such a unit for every mount point. */
-function mountUnitOf(path: string): string {
-  const escaped = path.slice(1).replaceAll("-", String.raw`\x2d`);
-  return `${escaped.replaceAll("/", "-")}.mount`;
 }
 
 function* programProblems({ host, program, service }: EtcdMember): Generator<string> {
@@ -133,9 +150,16 @@ function* programProblems({ host, program, service }: EtcdMember): Generator<str
   }
 }
 
-function* pathProblems({ dataDir, host, walDir }: EtcdMember): Generator<string> {
+function* pathProblems({ dataDir, host, walDir }: EtcdMember, { baseImage }: Site): Generator<string> {
   for (const directory of [dataDir, walDir ?? dataDir]) {
-    if (directory === "/" || SYSTEM_FOLDERS.test(directory)) yield `a drill cannot keep etcd's data in ${directory}.`;
+    const problem = `a drill cannot keep etcd's data in ${directory}`;
+    const fix = "Use a directory such as /var/lib/etcd.";
+
+    if (SYSTEM_FOLDERS.test(directory)) yield `${problem}, which belongs to the operating system. ${fix}`;
+    if (VOLATILE_FOLDERS.test(directory)) yield `${problem}, which the reboot after the recovery empties. ${fix}`;
+    if (baseImage !== undefined && directory.startsWith("/usr/")) {
+      yield `${problem} on a baseImage, whose /usr is an overlay. ${fix}`;
+    }
   }
 
   for (const mount of host.mounts ?? []) {

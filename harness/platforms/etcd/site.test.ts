@@ -73,6 +73,43 @@ test("accepts a unit that requires one of its host's mounts", () => {
   expect(() => platformWith({ lines: "[Unit]\nRequires=srv-kv.mount", fields: "mounts: [/srv/kv]" })).not.toThrow();
 });
 
+test("adds a stub for a network service that the unit requires", () => {
+  const { site } = platformWith({ lines: "[Unit]\nRequires=network.service" });
+
+  expect(site?.stubs).toMatchObject([{ kind: "unit", name: "network.service" }]);
+});
+
+test.for<Variation>([
+  { args: "--data-dir /usr/local/etcd/data" },
+  { lines: "X-Owner=ops\n[X-Tool]\nanything" },
+  { files: { [`hosts/a${UNIT}`]: `\ufeff${unitOf(1).replaceAll("\n", "\r\n")}` } },
+  { lines: "EnvironmentFile=/etc/kv", files: { "hosts/a/etc/kv": "\ufeff# a=b\r\nTITLE='a – b # c'\r\n" } },
+  { fields: "spare: true", files: { [`hosts/a${UNIT}`]: "[Service]\nExecStart=/usr/bin/docker start kv\n" } },
+])("accepts %j", (variation) => {
+  expect(platformWith(variation).members).toContain("b");
+});
+
+test.for([
+  ["\ufeffETCD_DEBUG=1", "byte order mark"],
+  ["export ETCD_DEBUG=1", "starts with export"],
+  ['ETCD_DEBUG="1" # for now', "takes the comment"],
+  ['ETCD_DEBUG="1', "its quote is not closed"],
+  ["ETCD_DEBUG=“1”", "typographic quote"],
+  ["ETCD_DEBUG=1\\\r\n2", "followed by CRLF"],
+  ["ETCD_DEBUG", "has no ="],
+] as const)("names the line %j of an environment file", ([text, cause]) => {
+  const variation = { lines: "EnvironmentFile=/etc/kv", files: { "hosts/a/etc/kv": text } };
+
+  expect(() => platformWith(variation)).toThrow(new RegExp(`hosts/a/etc/kv:1: .*${cause}`));
+});
+
+test("asks for the version of a site whose etcd has --enable-v2", () => {
+  const files = { "site.yaml": "hosts: { a: { address: 192.0.2.1 }, b: { address: 192.0.2.2 } }" };
+
+  expect(() => platformWith({ args: "--enable-v2", files })).toThrow("Add your version");
+  expect(() => platformWith({ args: "--enable-v2", files, version: "3.5.21" })).not.toThrow();
+});
+
 test("accepts a unit without WantedBy=", () => {
   expect(() => platformWith({ lines: "[Install]\nWantedBy=" })).not.toThrow();
 });
@@ -107,6 +144,21 @@ test.for<readonly [Variation, string]>([
   [{ args: "--initial-advertise-peer-urls http://a.example.com:7001" }, "one of its aliases"],
   [{ args: "--name m2" }, "have the name m2"],
   [{ args: "--snapshot-count 9", flags: ["--snapshot-count=5"] }, "cannot replace --snapshot-count"],
+  [{ args: "--data-dir /usr/lib/etcd" }, "belongs to the operating system"],
+  [{ args: "--listen-client-urls http://127.0.1.1:4001" }, "listens only on loopback"],
+  [{ lines: "[Install]\nUser=kv" }, `${UNIT}:6: systemd skips this line, because User= is in [Install]`],
+  [{ lines: "Restrat=always" }, "Did you mean Restart?"],
+  [{ lines: "\u00a0User=kv" }, `${UNIT}:5: The line has a no-break`],
+  [{ args: "\\ ", lines: "--pre-vote=true" }, `${UNIT}:5: systemd skips this line, because it is not Key=value`],
+  [{ lines: "Environment=A=b c" }, "each word that is not NAME=value"],
+  [
+    { lines: "ExecStart=/usr/bin/etcd --listen-client-urls http://0.0.0.0:4001 --listen-peer-urls http://a:7001" },
+    "a second ExecStart=",
+  ],
+  [{ files: { [`hosts/a${UNIT}`]: unitOf(1).replace("[Service]", "[service]") } }, `${UNIT}:3: systemd knows only`],
+  [{ files: { [`hosts/a${UNIT}`]: "[Service]\nExecStart=/usr/bin/docker start kv\n" } }, "finds no start of etcd"],
+  [{ args: "--initial-cluster m1=http://a:7001,m3=http://backup:7001" }, "no unit of backup starts etcd"],
+  [{ lines: "Environment=ETCD_NAME=m1" }, "both --name and ETCD_NAME"],
   [{ lines: "Type=forking" }, "Type=forking"],
   [{ lines: "[Unit]\nRequires=network-online.target data.mount" }, "names data.mount, which the site lacks"],
   [{ args: "--listen-peer-urls http://127.0.0.1:7001" }, "listens for peers only on loopback"],

@@ -64,11 +64,13 @@ async function createNode(
   const hasDocker = "container" in runsAs;
 
   const disk = member.disk?.bytes === undefined ? undefined : { path: member.disk.path, sizeBytes: member.disk.bytes };
+  const dataPaths = [member, ...Object.values(member.pathsByNode ?? {})];
   const bare = await substrate.createNode({
     ...machineOptionsOf(name, request),
     recorder,
     hasDocker,
     disk,
+    dataDirs: dataPaths.flatMap(({ dataDir, walDir }) => [dataDir, walDir].filter((path) => path !== undefined)),
     mounts: platform.site?.hosts.find((host) => host.name === name)?.mounts,
     onStart,
   });

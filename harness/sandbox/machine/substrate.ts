@@ -75,6 +75,8 @@ export interface MachineOptions {
   readonly addresses?: Readonly<Record<string, string>> | undefined;
   /** The paths of files that the machine will get. If one is below /usr, that becomes the machine's own. Default: none. */
   readonly files?: readonly string[] | undefined;
+  /** The directories of its member's data, which the host must also reach while the machine is off. Default: none. */
+  readonly dataDirs?: readonly string[] | undefined;
   /** Folders of the host that the machine can read, by their mount point. Default: none. */
   readonly readOnlyFolders?: Readonly<Record<string, string>> | undefined;
 }

@@ -11,9 +11,12 @@ export {
   type InstallationRecord,
   type InstalledHost,
 } from "./installation.ts";
+export { parseEnvironmentFile } from "./environment-file.ts";
 export { loadSite } from "./load-site.ts";
 export { isOnDefaultPath, isPackageName, STATED_PROGRAMS } from "./schema.ts";
 export { findService, type SiteService } from "./service.ts";
+export { withoutWrappers } from "./start-command.ts";
 export { isMarkedAbsent } from "./site.ts";
 export type * from "./site.ts";
 export { baseNameOf, parseStub, stubProblem } from "./stubs.ts";
+export { splitWords } from "./unit-syntax.ts";

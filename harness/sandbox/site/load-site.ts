@@ -1,9 +1,18 @@
 import { existsSync } from "node:fs";
-import { badInput, docsPath, DrillError, parseYaml, unknownName, type YamlPath } from "../../core/index.ts";
+import {
+  badInput,
+  docsPath,
+  DrillError,
+  parseYaml,
+  unknownName,
+  withTypographyProblem,
+  type YamlPath,
+} from "../../core/index.ts";
 import { parseCollections, parsePythonRequirements } from "./ansible-requirements.ts";
 import { installProblems, installerShapeProblems, parseInstallers } from "./install.ts";
 import { withInstallation } from "./installation.ts";
 import { parseKubeadm } from "./kubeadm.ts";
+import { refuseMisreadLines } from "./misread-lines.ts";
 import { refusePlaceholders } from "./placeholder.ts";
 import { schemaProblems, type Problem } from "./problem.ts";
 import { BUILT_IN_HOST_NAMES, SITE_SCHEMA, type SiteYaml } from "./schema.ts";
@@ -33,8 +42,11 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
   const { lineOf, value } = parseYaml(file, siteText);
   const locationOf = (yamlPath: YamlPath): string => `${file}:${lineOf(yamlPath)}`;
   const refuse = (problems: readonly Problem[]): void => {
-    const lines = problems.map((problem) => [locationOf(problem.path), problem.path.join("."), problem.message]);
-    if (lines.length > 0) throw badInput(lines.map((parts) => parts.filter(Boolean).join(": ")).join("\n"));
+    const lines = problems.map((problem) => {
+      const parts = [locationOf(problem.path), problem.path.join("."), problem.message];
+      return withTypographyProblem(parts.filter(Boolean).join(": "), siteText, lineOf(problem.path));
+    });
+    if (lines.length > 0) throw badInput(lines.join("\n"));
   };
 
   refuse(installerShapeProblems(value));
@@ -66,6 +78,7 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
   const kubeadmFile = parseFile(kubeadm, folder, (name, content) => ({ file: name, content }));
   refusePlaceholders(kubeadmFile === undefined ? hostFiles : [...hostFiles, kubeadmFile]);
   refuseTemplates(hosts);
+  refuseMisreadLines(hosts);
 
   return withInstallation({
     folder: folder.path,

@@ -66,6 +66,7 @@ test("takes only the configuration file's settings if there is one", () => {
 
 test.for([
   "/usr/bin/ionice -c2 -n 0 nice -n -10 /usr/bin/etcd --name=a",
+  "/usr/bin/env GOGC=50 nohup taskset -c 0-3 /usr/bin/etcd --name=a",
   "/bin/sh -ec 'mkdir -p /data; notify a && exec nice /usr/bin/etcd --name=a'",
 ])("finds the program behind the wrappers of %s", (command) => {
   expect(serviceOf({ [UNIT]: `[Service]\nExecStart=${command}\n` })?.command).toEqual(["/usr/bin/etcd", "--name=a"]);
@@ -73,6 +74,46 @@ test.for([
 
 test.for([". /etc/kv.env", "ETCD_NAME=a", "cd /data"])("finds no program if its script first runs %s", (command) => {
   expect(serviceOf({ [UNIT]: `[Service]\nExecStart=/bin/sh -c '${command}; exec etcd'\n` })).toBeUndefined();
+});
+
+test.for(["/usr/bin/env ETCD_NAME=a etcd", "/bin/sh -c 'ETCD_NAME=a etcd'"])("takes the variable of %s", (command) => {
+  expect(serviceOf({ [UNIT]: `[Service]\nExecStart=${command}\n` })?.settings).toEqual({ name: "a" });
+});
+
+test.for(["/usr/bin/env -i etcd", "/usr/bin/sudo -u kv etcd"])("finds no program behind %s", (command) => {
+  expect(serviceOf({ [UNIT]: `[Service]\nExecStart=${command}\n` })).toBeUndefined();
+});
+
+test.for([
+  ['set -e\nexec /usr/bin/etcd --name=a "$@"', { name: "a", "pre-vote": "true" }],
+  ['exec /usr/bin/etcd --name="$(hostname)"', undefined],
+  ["ETCD_NAME=$(hostname) exec /usr/bin/etcd", undefined],
+  ["/usr/bin/etcd --name=a", undefined],
+] as const)("follows the start script %j only if its text gives the settings", ([script, settings]) => {
+  const service = serviceOf({
+    [UNIT]: "[Service]\nExecStart=/opt/start --pre-vote\n",
+    "/opt/start": `#!/bin/sh\n${script}\n`,
+  });
+
+  expect(service?.settings).toEqual(settings);
+});
+
+test("reads the environment files of a wildcard in the order of their names", () => {
+  const service = serviceOf({
+    [UNIT]: "[Service]\nEnvironmentFile=/etc/kv/*.env\nExecStart=/usr/bin/etcd\n",
+    "/etc/kv/b.env": "ETCD_NAME=b\n",
+    "/etc/kv/a.env": "ETCD_NAME=a\nETCD_DATA_DIR=/data\n",
+    "/etc/kv/old/c.env": "ETCD_NAME=c\n",
+  });
+
+  expect(service?.settings).toEqual({ name: "b", "data-dir": "/data" });
+});
+
+test("refuses a unit in UTF-16", () => {
+  const content = Buffer.from("\ufeff[Service]\nExecStart=/usr/bin/etcd\n", "utf16le");
+  const host = { name: "kv-1", folder: "", files: { [UNIT]: { content, mode: 0o644 } } };
+
+  expect(() => findService(host, "etcd")).toThrow(`${UNIT} is not UTF-8 text.`);
 });
 
 test("finds the program inside bash -c", () => {

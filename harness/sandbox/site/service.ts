@@ -1,10 +1,11 @@
 /** Reads from a host's files how systemd would start a program. It is pure, and runs nothing. */
 import { posix } from "node:path";
-import { parse, type SyntaxNode } from "unbash";
-import { badInput, listOf, parseYaml, unique } from "../../core/index.ts";
+import { badInput, decodeText, listOf, parseYaml, refuseUnrunnableScript, unique } from "../../core/index.ts";
 import { effectiveSettings, parseConfigFile } from "../../ledger/index.ts";
+import { parseEnvironmentFile } from "./environment-file.ts";
 import type { SiteHost } from "./site.ts";
-import { parseEnvironmentFile, parseUnit, splitWords, type Directive } from "./unit-syntax.ts";
+import { startOf } from "./start-command.ts";
+import { parseUnit, splitWords, type Directive } from "./unit-syntax.ts";
 
 /** A systemd service of a host, with its drop-ins applied. Paths are those on the machine. */
 export interface SiteService {
@@ -14,13 +15,13 @@ export interface SiteService {
   readonly place: string;
   /** The unit, and then its drop-ins. */
   readonly unitFiles: readonly string[];
-  /** The `EnvironmentFile=` paths that exist on the host. */
+  /** The `EnvironmentFile=` paths that exist on the host, with their wildcards expanded. */
   readonly environmentFiles: readonly string[];
   /** The file that `--config-file` names. */
   readonly configFile: string | undefined;
   /** The values of each key of its sections, in order, with specifiers such as `%H` replaced. */
   readonly directives: Readonly<Record<string, readonly string[]>>;
-  /** The program and its arguments, with the variables replaced, and without a shell or a wrapper around them. */
+  /** The program and its arguments, with the variables replaced, and without a shell, a script or a wrapper around them. */
   readonly command: readonly string[];
   readonly variables: Readonly<Record<string, string>>;
   /** The effective settings from flags, `ETCD_*` variables or the configuration file, keyed by flag name. */
@@ -28,20 +29,13 @@ export interface SiteService {
 }
 
 type Host = Pick<SiteHost, "files" | "folder" | "name">;
-type Variables = SiteService["variables"];
 
 /** In falling precedence (systemd.unit(5)). /lib is a link to /usr/lib. */
 const UNIT_FOLDERS = ["/etc", "/usr/local/lib", "/usr/lib", "/lib"].map((folder) => `${folder}/systemd/system`);
-const SHELLS = new Set(["sh", "bash"]);
-/** These only change how the next program is scheduled or limited. */
-const WRAPPERS = new Set(["chrt", "ionice", "nice", "numactl", "prlimit", "taskset"]);
-const WRAPPER_OPTION = /^(?:-|\d|all$)/;
-/** With these commands, a script could give the program settings that the site does not show. */
-const CHANGES_SETTINGS = new Set([".", "cd", "declare", "eval", "export", "read", "source", "unset"]);
 
 /**
  * Finds the service of a host that starts a program, such as `etcd`. Undefined if there is none.
- * @throws DrillError `usage` if there are several, or if the service needs a file that the host lacks.
+ * @throws DrillError `usage` if there are several, if a unit is not UTF-8, or if the service needs a file that the host lacks.
  */
 export function findService(host: Host, program: string): SiteService | undefined {
   const units = serviceNamesOf(host)
@@ -66,17 +60,19 @@ export function filesNamedBy(host: Host, unitFiles: readonly [string, ...string[
   return [...environmentFilesIn(unit.directives), configFileOf(unit)].filter((path) => path !== undefined);
 }
 
-/**
- * The units whose start command names a program, with their drop-ins and the files that they name. Unlike `findService`,
- * it accepts files that systemd or the program would reject.
- */
-export function settingFilesOf(host: Host, program: string): readonly string[] {
-  return serviceNamesOf(host).flatMap((name) => {
-    const unit = readUnit(host, name, unitFilesOf(host, name));
-    if (!unit.command.some((word) => posix.basename(word) === program)) return [];
+/** The files of a service, by their paths on the machine. */
+export type ServiceFiles = Pick<SiteService, "configFile" | "environmentFiles" | "unitFiles">;
 
-    return [...unit.unitFiles, ...unit.environmentFiles, configFileOf(unit)].filter((path) => path !== undefined);
-  });
+/**
+ * The files of each service that may be meant to start a program: its command names the program, or it has no command.
+ * Unlike `findService`, this accepts text that systemd or the program would reject.
+ */
+export function serviceFilesOf(host: Host, program: string): readonly ServiceFiles[] {
+  const units = serviceNamesOf(host).map((name) => readUnit(host, name, unitFilesOf(host, name)));
+
+  return units
+    .filter(({ command }) => command.length === 0 || command.some((word) => posix.basename(word) === program))
+    .map((unit) => ({ ...unit, configFile: configFileOf(unit) }));
 }
 
 function serviceNamesOf({ files }: Host): readonly string[] {
@@ -91,20 +87,32 @@ interface Unit extends Omit<SiteService, "configFile" | "directives" | "settings
 }
 
 function readUnit(host: Host, name: string, unitFiles: readonly string[]): Unit {
-  const written = unitFiles.flatMap((path) => parseUnit(host.folder + path, textOf(host, path)));
+  const written = unitFiles.flatMap((path) => parseUnit(host.folder + path, textOf(host, path)).directives);
   const directives = inEffect(written).map((directive) => withSpecifiers(directive, host, name));
 
-  const environmentFiles = environmentFilesIn(directives).filter((path) => path in host.files);
-  const assignments = valuesOf(directives, "Environment").flatMap(splitWords);
+  const environmentFiles = environmentFilesIn(directives).flatMap((pattern) => filesMatching(pattern, host));
+  const assignments = valuesOf(directives, "Environment")
+    .flatMap(splitWords)
+    .filter((word) => word.includes("="));
   const variables: Record<string, string> = Object.fromEntries(assignments.map((word) => word.split(/=(.*)/s, 2)));
   // The files win over `Environment=`, whatever their order.
-  for (const path of environmentFiles) Object.assign(variables, parseEnvironmentFile(textOf(host, path)));
+  for (const path of environmentFiles) {
+    Object.assign(variables, parseEnvironmentFile(textOf(host, path, { keepsMark: true })));
+  }
 
   const start = directives.findLast(({ key }) => key === "ExecStart");
-  const startCommand = withoutWrappers(commandOf(start?.value ?? "", variables));
-  const command = withoutWrappers(withoutShell(startCommand, variables));
+  const scriptAt = (path: string): string | undefined => scriptOf(host, path);
   const place = start === undefined ? host.folder : locationOf(start);
-  return { name, place, unitFiles, environmentFiles, directives, command, variables };
+  return { name, place, unitFiles, environmentFiles, directives, ...startOf(start?.value ?? "", variables, scriptAt) };
+}
+
+/** Undefined if the host lacks the file, or if it is a binary. @throws DrillError `usage` if Linux cannot run it. */
+function scriptOf({ files, folder }: Host, path: string): string | undefined {
+  const content = files[path]?.content;
+  if (typeof content !== "string") return undefined;
+
+  refuseUnrunnableScript(content, folder + path);
+  return content;
 }
 
 function valuesOf(directives: readonly Directive[], key: string): readonly string[] {
@@ -113,6 +121,17 @@ function valuesOf(directives: readonly Directive[], key: string): readonly strin
 
 function environmentFilesIn(directives: readonly Directive[]): readonly string[] {
   return valuesOf(directives, "EnvironmentFile").map((value) => value.replace(/^-/, ""));
+}
+
+/** systemd expands wildcards as glob(3) does, which sorts the paths. */
+function filesMatching(pattern: string, { files }: Host): readonly string[] {
+  if (!/[*?[]/.test(pattern)) return Object.hasOwn(files, posix.normalize(pattern)) ? [posix.normalize(pattern)] : [];
+
+  // For glob(3), `**` is the same as `*`.
+  const glob = pattern.replaceAll(/\*+/g, "*");
+  return Object.keys(files)
+    .filter((path) => posix.matchesGlob(path, glob))
+    .toSorted();
 }
 
 function assignmentsOf({ variables }: Unit): readonly string[] {
@@ -166,64 +185,11 @@ function withSpecifiers(directive: Directive, host: Host, name: string): Directi
   return { ...directive, value: directive.value.replaceAll(/%./g, (specifier) => specifiers[specifier] ?? specifier) };
 }
 
-/** `$NAME` as a word of its own may become several words, and `${NAME}` stays in its word (systemd.service(5)). */
-function commandOf(execStart: string, variables: Variables): readonly string[] {
-  const words = splitWords(execStart.replace(/^[-+!]+/, ""));
-
-  return words.flatMap((word) => {
-    if (/^\$\w+$/.test(word)) return splitWords(lookUp(variables, word.slice(1)) ?? "");
-    return word.replaceAll(/\$\$|\$\{(\w+)\}/g, (_, name?: string) => (name ? (lookUp(variables, name) ?? "") : "$"));
-  });
-}
-
-/** Ignores what every object inherits, such as `constructor`. */
-function lookUp(variables: Variables, name: string): string | undefined {
-  return Object.hasOwn(variables, name) ? variables[name] : undefined;
-}
-
-function withoutWrappers(command: readonly string[]): readonly string[] {
-  const [program = "", ...args] = command;
-  if (!WRAPPERS.has(posix.basename(program))) return command;
-
-  const start = args.findIndex((word) => !WRAPPER_OPTION.test(word));
-  return start === -1 ? command : withoutWrappers(args.slice(start));
-}
-
-/** The commands of `a; b && c`. */
-function callsOf(script: string): readonly SyntaxNode[] {
-  return parse(script).commands.flatMap(({ command }): readonly SyntaxNode[] =>
-    command.type === "AndOr" ? command.commands : [command],
-  );
-}
-
-function leavesSettings(call: SyntaxNode): boolean {
-  return call.type === "Command" && call.name !== undefined && !CHANGES_SETTINGS.has(call.name.value);
-}
-
-/**
- * The last command of a script. The units of Fedora and RHEL start `bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd ..."`,
- * and others `sh -c 'mkdir -p /data; exec etcd ...'`.
- */
-function withoutShell(command: readonly string[], variables: Variables): readonly string[] {
-  const [program = "", flag, script = ""] = command;
-  if (!SHELLS.has(posix.basename(program)) || !/^-[eux]*c$/.test(flag ?? "")) return command;
-
-  const calls = callsOf(script);
-  const call = calls.at(-1);
-  if (call?.type !== "Command" || call.name === undefined) return command;
-  if (!calls.slice(0, -1).every(leavesSettings)) return command;
-
-  const words = [call.name, ...call.suffix.filter((part) => part.type === "Word")].flatMap(({ text, value }) => {
-    const expanded = value.replaceAll(/\$\{?(\w+)\}?/g, (whole, name: string) => lookUp(variables, name) ?? whole);
-    return text.startsWith("$") ? splitWords(expanded) : expanded;
-  });
-  return words[0] === "exec" ? words.slice(1) : words;
-}
-
 function withSettings(host: Host, unit: Unit): SiteService {
   const { command, place } = unit;
   const requireFile = (path: string, where: string): void => {
-    if (!(path in host.files)) throw badInput(`${where}: the site lacks ${path}. Copy it to ${host.folder}${path}.`);
+    if (filesMatching(path, host).length > 0) return;
+    throw badInput(`${where}: the site lacks ${path}. Copy it to ${host.folder}${path}.`);
   };
 
   for (const directive of unit.directives) {
@@ -258,7 +224,7 @@ function locationOf({ file, line }: Directive): string {
   return `${file}:${line}`;
 }
 
-function textOf({ files }: Host, path: string): string {
-  const content = files[path]?.content ?? "";
-  return typeof content === "string" ? content : new TextDecoder().decode(content);
+/** The text of a host's file. Empty if the host lacks it. @throws DrillError `usage` unless it is UTF-8. */
+export function textOf({ files, folder }: Host, path: string, options?: Parameters<typeof decodeText>[2]): string {
+  return decodeText(Buffer.from(files[path]?.content ?? ""), folder + path, options);
 }

@@ -1,7 +1,7 @@
 /** Finds an installer's template that was copied into a site without being rendered. etcd would take its text as it is. */
 import { badInput, docsPath, printable } from "../../core/index.ts";
 import { COMMENT } from "./placeholder.ts";
-import { settingFilesOf } from "./service.ts";
+import { serviceFilesOf } from "./service.ts";
 import type { SiteHost } from "./site.ts";
 
 /** Jinja's `{{ name }}` and `{% for %}`, and ERB's `<%= name %>`. */
@@ -11,7 +11,7 @@ const GO_TEMPLATE = /\{\{(?:[^{}]*\s)?\.\w/;
 
 /** @throws DrillError `usage` with the file and line of each template in etcd's unit or settings. */
 export function refuseTemplates(hosts: readonly SiteHost[]): void {
-  const findings = hosts.flatMap((host) => settingFilesOf(host, "etcd").flatMap((path) => templatesIn(host, path)));
+  const findings = hosts.flatMap((host) => settingFilesOf(host).flatMap((path) => templatesIn(host, path)));
   if (findings.length === 0) return;
 
   const lines = [
@@ -20,6 +20,12 @@ export function refuseTemplates(hosts: readonly SiteHost[]): void {
     `      site.yaml, and remove the directory hosts/. See ${docsPath("reference/site.md")}.`,
   ];
   throw badInput(lines.join("\n"));
+}
+
+function settingFilesOf(host: SiteHost): readonly string[] {
+  return serviceFilesOf(host, "etcd").flatMap(({ configFile, environmentFiles, unitFiles }) =>
+    unitFiles.concat(environmentFiles, configFile ?? []),
+  );
 }
 
 function templatesIn({ files, folder }: SiteHost, path: string): readonly string[] {

@@ -1,8 +1,8 @@
 /** Works out the settings with which systemd would start a member now. A reboot shows only those on the disk. */
-import { parseEnv } from "node:util";
 import { shellQuote } from "../../../core/index.ts";
 import { areSettingsKnown, effectiveSettings } from "../../../ledger/index.ts";
 import type { Machine } from "../../../sandbox/machine/index.ts";
+import { parseEnvironmentFile, splitWords, withoutWrappers } from "../../../sandbox/site/index.ts";
 
 type Shell = Pick<Machine, "run">;
 
@@ -14,12 +14,11 @@ export async function nextStartSettings(machine: Shell, service: string): Promis
   const commandLine = /^ExecStart=.* argv\[\]=(.*) ; ignore_errors=/m.exec(unit)?.[1];
   if (commandLine === undefined) return undefined;
 
+  // systemctl prints the command without its quotes, so the script of `sh -c` cannot be told from what follows it.
   const environment = await environmentOf(machine, unit);
   const expandedLine = commandLine.replaceAll(/\$\{?(\w+)\}?/g, (_, name: string) => environment[name] ?? "");
-  const start = {
-    command: expandedLine.trim().split(/\s+/),
-    variables: Object.entries(environment).map(([name, value]) => `${name}=${value}`),
-  };
+  const { command, variables } = withoutWrappers({ command: expandedLine.trim().split(/\s+/), variables: environment });
+  const start = { command, variables: Object.entries(variables).map(([name, value]) => `${name}=${value}`) };
 
   const configFile = effectiveSettings(start).get("config-file");
   const configuration = configFile === undefined ? undefined : await readIfPresent(machine, configFile);
@@ -28,18 +27,25 @@ export async function nextStartSettings(machine: Shell, service: string): Promis
 }
 
 /** Later sources override earlier ones (systemd.exec(5), "Environment Variables in Spawned Processes"). */
-async function environmentOf(machine: Shell, unit: string): Promise<NodeJS.Dict<string>> {
-  const sources = [await machine.run("systemctl show-environment")];
+async function environmentOf(machine: Shell, unit: string): Promise<Record<string, string>> {
+  const environment = { ...parseEnvironmentFile(await machine.run("systemctl show-environment")) };
 
-  const assignments = /^Environment=(.*)/m.exec(unit)?.[1] ?? "";
-  for (const [word, unquoted] of assignments.matchAll(/"((?:\\.|[^"\\])*)"|\S+/g)) sources.push(unquoted ?? word);
+  const assignments = splitWords(/^Environment=(.*)/m.exec(unit)?.[1] ?? "");
+  Object.assign(environment, Object.fromEntries(assignments.map((word) => word.split(/=(.*)/s, 2))));
 
-  for (const [, path = ""] of unit.matchAll(/^EnvironmentFiles=(.+) \(/gm)) {
-    const text = await readIfPresent(machine, path);
-    sources.push(text.replaceAll("\\\n", ""));
+  for (const [, pattern = ""] of unit.matchAll(/^EnvironmentFiles=(.+) \(/gm)) {
+    for (const path of await pathsMatching(machine, pattern)) {
+      Object.assign(environment, parseEnvironmentFile(await readIfPresent(machine, path)));
+    }
   }
+  return environment;
+}
 
-  return parseEnv(sources.join("\n"));
+async function pathsMatching(machine: Shell, pattern: string): Promise<readonly string[]> {
+  if (!/[*?[]/.test(pattern)) return [pattern];
+
+  const paths = await machine.run(`compgen -G ${shellQuote(pattern)} || true`);
+  return paths.split("\n").filter(Boolean).toSorted();
 }
 
 async function readIfPresent(machine: Shell, path: string): Promise<string> {

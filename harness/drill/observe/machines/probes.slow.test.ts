@@ -94,7 +94,7 @@ test("keeps a deleted drop-in among the next start's settings until systemd relo
   const machine = await bootMachine(context);
   await machine.run(String.raw`
     cd /etc/systemd/system; mkdir member.service.d; echo 'FLAGS="--name n1"' >/etc/member
-    printf '[Service]\nRemainAfterExit=yes\nEnvironmentFile=/etc/member\nExecStart=/bin/true $FLAGS\n' >member.service
+    printf '[Service]\nRemainAfterExit=yes\nEnvironmentFile=/etc/memb*\nExecStart=/usr/bin/nice -n 1 /bin/true $FLAGS\n' >member.service
     printf '[Service]\nEnvironment="A=b c" ETCD_FORCE_NEW_CLUSTER=true\n' >member.service.d/force.conf
     systemctl start member; rm member.service.d/force.conf`);
 

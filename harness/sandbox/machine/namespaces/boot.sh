@@ -99,16 +99,25 @@ refuse_link() {
   fi
 }
 
+# Keeps the disk's own /usr/local within reach, before the host's /usr covers it.
+hold_usr_local_of_disk() {
+  if [[ $(realpath -m "$disk/usr/local") != "$(realpath "$disk")/usr/local" ]]; then
+    echo "/usr/local is behind a link" >&2
+    exit 1
+  fi
+  mount --rbind "$disk/usr/local" "$local_folder/upper"
+}
+
 mount_usr_local() {
   local options="userxattr,lowerdir=$programs,upperdir=$local_folder/upper,workdir=$local_folder/work"
-  if mount -t overlay -o "$options" local usr/local 2>/dev/null; then
+  if [[ ! -e $local_folder/usr-local-on-disk ]] && mount -t overlay -o "$options" local usr/local 2>/dev/null; then
     return
   fi
 
   if [[ $is_first_boot == true ]]; then
     cp -a "$programs/." "$local_folder/upper/"
   fi
-  mount --bind "$local_folder/upper" usr/local
+  mount --rbind "$local_folder/upper" usr/local
 }
 
 mount_dev() {
@@ -170,6 +179,7 @@ else
     copy_etc
   fi
 
+  if [[ -e $local_folder/usr-local-on-disk ]]; then hold_usr_local_of_disk; fi
   mount_usr_of_host
   mount --rbind "$disk" "$disk"
   cd "$disk"

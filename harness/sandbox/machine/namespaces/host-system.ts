@@ -15,7 +15,9 @@ export const HOST_SYSTEM: MachineSystem = {
   awaitedUnits: [],
 };
 
-async function fillDisk({ disk, files = [], folders, key, name, programs }: NewMachine): Promise<FilledDisk> {
+async function fillDisk(machine: NewMachine): Promise<FilledDisk> {
+  const { dataDirs = [], disk, files = [], folders, key, name, programs } = machine;
+
   await mkdir(join(folders.local, "upper"));
   await populateDisk(disk, name, key);
 
@@ -25,6 +27,12 @@ async function fillDisk({ disk, files = [], folders, key, name, programs }: NewM
   if (ownUsrFolders.length > 0) {
     await mkdir(join(folders.local, "usr-work"));
     await writeFile(join(folders.local, "own-usr"), `${ownUsrFolders.join("\n")}\n`);
+  }
+
+  // The host moves a member's data on the disk, which an overlay would not notice.
+  if (dataDirs.some((directory) => directory.startsWith("/usr/local/"))) {
+    await disk.makeFolder("/usr/local");
+    await writeFile(join(folders.local, "usr-local-on-disk"), "");
   }
 
   const readOnlyFolders = await linkPrograms(folders.programs, programs, (folder) => folder);

@@ -17,7 +17,7 @@ export interface MachineFolders {
 }
 
 /** The machine whose disk a `MachineSystem` fills. */
-export interface NewMachine extends Pick<MachineOptions, "files" | "name" | "programs"> {
+export interface NewMachine extends Pick<MachineOptions, "dataDirs" | "files" | "name" | "programs"> {
   readonly folders: MachineFolders;
   readonly disk: Disk;
   readonly key: SshKey;

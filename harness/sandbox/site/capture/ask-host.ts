@@ -1,7 +1,16 @@
 /** Runs the script on a host, through the user's own ssh with its configuration and its checks of host keys. */
 import { readFileSync } from "node:fs";
 import { execa } from "execa";
-import { badInput, formatMs, printable, printableLines, redact, shellQuote, unique } from "../../../core/index.ts";
+import {
+  badInput,
+  formatMs,
+  printable,
+  printableLines,
+  redact,
+  shellQuote,
+  TRANSPARENT_WRAPPERS,
+  unique,
+} from "../../../core/index.ts";
 import { PUBLIC_FLAGS } from "./kubeadm-defaults.ts";
 import { canLookUp, keyOfLookup, type Lookup } from "./lookup.ts";
 
@@ -30,7 +39,7 @@ export function captureScript(lookups: readonly Lookup[] = [], siteNames: readon
   const args = unique([flags, ...names, ...lookups.filter(canLookUp).map(keyOfLookup)]);
   const call = ["main", ...args.map((argument) => shellQuote(argument))].join(" \\\n  ");
 
-  return script.replace(/^main "\$@"/m, () => call);
+  return script.replace("@WRAPPERS@", TRANSPARENT_WRAPPERS.join(" ")).replace(/^main "\$@"/m, () => call);
 }
 
 /** The script that captures a drill's own machine. It withholds nothing, so never run it on a real host. */

@@ -6,7 +6,7 @@ import { posix } from "node:path";
 import { tryOr } from "../../../core/index.ts";
 import { filesNamedBy } from "../service.ts";
 import type { SiteHost } from "../site.ts";
-import { parseUnit } from "../unit-syntax.ts";
+import { logicalLinesOf } from "../unit-syntax.ts";
 import { refuseAnswer, withMergedUsr, type Answer } from "./answer.ts";
 import { COMPONENTS } from "./kubeadm-defaults.ts";
 import { manifestOf } from "./kubeadm.ts";
@@ -84,8 +84,8 @@ function isDropInOf(unit: string, path: string): boolean {
 
 /** All of systemd's directives start with a capital letter, and the script sends no others. */
 function* problemsOfUnit(path: string, content: string): Generator<string> {
-  for (const { key, line } of parseUnit(path, content)) {
-    if (!/^[A-Z]/.test(key)) yield `${path}:${line} is not a directive of systemd.`;
+  for (const { content: text, line } of logicalLinesOf(content)) {
+    if (/^\s*[a-z\d_-][\w-]*\s*=/.test(text)) yield `${path}:${line} is not a directive of systemd.`;
   }
 }
 

@@ -6,7 +6,8 @@
 # A site does not load until the user has replaced this word. placeholder.ts has it, too.
 PLACEHOLDER=__WITHHELD__
 # These only change how the next program runs. Their options are numbers, and never credentials.
-PLAIN_WRAPPERS=' chrt env export ionice nice nohup numactl prlimit setsid taskset timeout '
+# `capture` puts the transparent wrappers of harness/core/wrappers.ts in place of the word between the @ signs.
+PLAIN_WRAPPERS=' @WRAPPERS@ export setsid timeout '
 # In a shell, a program's name follows each of these.
 SHELL_KEYWORDS=' ! { do elif else exec if then until while '
 
