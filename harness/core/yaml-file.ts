@@ -1,5 +1,17 @@
 /** Parses a YAML file that the user wrote, and keeps the line of each value for messages. */
-import { CST, isMap, isNode, isScalar, Lexer, LineCounter, parseDocument, Parser, visit, type Document, type Node } from "yaml";
+import {
+  CST,
+  isMap,
+  isNode,
+  isScalar,
+  Lexer,
+  LineCounter,
+  parseDocument,
+  Parser,
+  visit,
+  type Document,
+  type Node,
+} from "yaml";
 import { z } from "zod";
 import { messageOf } from "./error.ts";
 import { badInput } from "./input.ts";
