@@ -67,6 +67,14 @@ test("fails for a new drill that fails, and links to the artifact on GitHub", as
   expect(terminal().out()).toContain("report.html](<https://github.example/team/ops/actions/runs/7#artifacts>)");
 });
 
+test("links to the job's artifacts on GitLab", async () => {
+  Object.assign(terminal().environment, { GITLAB_CI: "true", CI_JOB_URL: "https://gitlab.example/team/ops/-/jobs/7" });
+
+  expect(await checkChange(["passes"], "echo true >>drills/passes/start.sh")).toBe(0);
+
+  expect(terminal().out()).toContain("(<https://gitlab.example/team/ops/-/jobs/7/artifacts/file/");
+});
+
 test("fails if drills cannot run, and gives the reason for each", async () => {
   const change = "rm drills/a/start.sh; echo 'throw new Error(\"typo\")' >drills/b/drill.ts";
 
@@ -80,6 +88,7 @@ test("does not pass if the host skips an affected drill", async () => {
   expect(await checkChange(["is-skipped"], "touch package-lock.json")).toBe(4);
 
   expect(terminal().out()).toContain("### is-skipped: could not run\n\nmissing prerequisites");
+  expect(terminal().out()).toContain("**The lock file has changed:** package-lock.json.");
 });
 
 test.for([

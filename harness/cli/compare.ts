@@ -20,12 +20,13 @@ import { read } from "./read/read.ts";
 import { outcomeReasons, suiteWarnings } from "../analysis/report/index.ts";
 import { findCauses } from "../runner/affected/causes.ts";
 import { changedLinesOf } from "../runner/affected/changed-lines.ts";
-import { findCase, findInputs } from "../runner/affected/inputs.ts";
+import { findCase, inputsOf, loadCases } from "../runner/affected/inputs.ts";
 import { selectAffectedDrills } from "../runner/affected/select.ts";
 import {
   compareDrills,
-  findDifferencesOf,
+  findOtherChangedFiles,
   findRemovedDrills,
+  loadVersion,
   readBaseDrills,
 } from "../runner/affected/changed-drills.ts";
 import { changedFiles } from "../runner/git/changes.ts";
@@ -34,7 +35,7 @@ import { projectDrillsDir } from "../runner/load/catalogue.ts";
 import type { DrillSummary } from "../runner/load/read-scenarios.ts";
 import type { RunError } from "../runner/reporter.ts";
 import { makeRunFolder, newRunId } from "../runner/results/run-folder.ts";
-import type { CompareOptions, CompareRequest } from "../runner/series/compare.ts";
+import { runbookToPass, type CompareOptions, type CompareRequest } from "../runner/series/compare.ts";
 import { selectOneDrill } from "../runner/series/series.ts";
 import { annotateFailures, isOnGitHub, type Terminal } from "../runner/terminal/index.ts";
 
@@ -58,11 +59,17 @@ export async function compareOneDrill(
   if (drill.loadError !== undefined) throw badInput(drill.loadError);
 
   const root = repositoryRootOf(cwd);
-  const inputs = await findInputs(drill, cwd, options.runbook && resolve(cwd, options.runbook));
+  const runbook = runbookToPass(drill, options);
+  const cases = await loadCases({ entry: drill, cwd, runbook: runbook && resolve(cwd, runbook), roots: [root] });
+  const current = findCase(cases, drill.id);
+  const inputs = inputsOf(current);
   const causes = findCauses(drill.file, inputs, { root, changed: changedFiles(options, root), untracked: [] });
 
   const request = { drill, inputs, options };
-  const differences = await findDifferencesOf(request, cwd);
+  const base = await loadVersion(options.base, request, cwd);
+  const head = options.head === undefined ? current : await loadVersion(options.head, request, cwd);
+
+  const differences = compareDrills(base, head, findOtherChangedFiles(causes, [current], root));
   const { outcome, section } = withDifferences(await compareVersions(request, context), differences, options);
   const changes = changedLinesOf(causes, options, root);
   const comment = renderComment(redactTexts(section), changes, options.acceptWeakened);
@@ -91,6 +98,8 @@ export async function compareAffectedDrills(options: CompareOptions, context: Co
     stderr.write(`${causes.length > 0 ? "Running" : "Not running"} ${drill.id}. ${reason}\n`);
   }
 
+  const root = repositoryRootOf(cwd);
+  const headDrills = decisions.map(({ loaded }) => loaded);
   const accounts: DrillAccount[] = [];
   const outcomes: Outcome[] = [];
   for (const { causes, drill, inputs, loaded, reason } of decisions) {
@@ -100,14 +109,15 @@ export async function compareAffectedDrills(options: CompareOptions, context: Co
     }
 
     const checked = await checkOrExplain({ drill, inputs, options }, context);
-    const differences = compareDrills(findCase(baseDrills, drill.id), loaded);
+    const otherFiles = findOtherChangedFiles(causes, headDrills, root);
+    const differences = compareDrills(findCase(baseDrills, drill.id), loaded, otherFiles);
     const { outcome, section } = withDifferences(checked, differences, options);
     accounts.push({ drillId: drill.id, reason, section });
     outcomes.push(outcome);
   }
 
   const allCauses = decisions.flatMap(({ causes }) => causes);
-  const changes = changedLinesOf(allCauses, options, repositoryRootOf(cwd));
+  const changes = changedLinesOf(allCauses, options, root);
   return {
     comment: renderProjectComment(redactTexts(accounts), removedDrills, changes, options.acceptWeakened),
     outcomes,
@@ -159,10 +169,8 @@ async function requireReadableRunbook(drill: DrillSummary, terminal: Terminal): 
 
   const file = relative(terminal.cwd, drill.runbook);
   const format = isOnGitHub(terminal) ? "github" : "text";
-  const exitCode = await read(
-    { file, drill: drill.id, format, write: false },
-    { ...terminal, stdout: terminal.stderr },
-  );
+  const command = { file, drill: drill.id, format, write: false } as const;
+  const exitCode = await read(command, { ...terminal, stdout: terminal.stderr }, drill);
   if (exitCode === 0) return;
 
   throw badInput(`${file} has unresolved problems. To see them: ${PROGRAM} read ${file} --drill ${drill.id}`);
@@ -210,6 +218,8 @@ async function runHeadOnly(
 
 function linkToReport(name: string, reportDir: string, terminal: Terminal): ReportLink {
   const path = relative(terminal.cwd, join(reportDir, "report.html"));
+  const { CI_JOB_URL, GITLAB_CI } = terminal.environment;
+  if (GITLAB_CI === "true") return { name, path, url: `${CI_JOB_URL}/artifacts/file/${encodeURI(path)}` };
   if (!isOnGitHub(terminal)) return { name, path, url: encodeURI(path) };
 
   // A file inside an artifact has no URL of its own.

@@ -2,6 +2,7 @@
 export {
   defaultPlanPath,
   download,
+  entryAt,
   NotCachedError,
   namesWorkingDirectory,
   parsePlan,

@@ -1,5 +1,5 @@
 /** Renders the Markdown comment for a pull request. */
-import { plural, printableLines } from "../../core/index.ts";
+import { listOf, plural, printableLines } from "../../core/index.ts";
 import { collapsed, joinMarkdownBlocks, markdownTable, mdEscape } from "../report/index.ts";
 import type { Comparison } from "./compare.ts";
 import type { Difference } from "./fields.ts";
@@ -10,6 +10,7 @@ export interface ChangedLines {
   readonly files: readonly { readonly path: string; readonly hunks: string }[];
   /** How many more files have changed. */
   readonly omittedCount: number;
+  readonly lockFiles?: readonly string[];
 }
 
 export interface ReportLink {
@@ -106,7 +107,7 @@ function renderDifferences(differences: readonly Difference[], isAccepted: boole
 
   const consent = isAccepted
     ? "This was accepted with `--accept-weakened`. That does not cover a drill that fails."
-    : "To accept this, a reviewer adds the label `accept-weakened-drills` to the pull request, or runs `compare` with `--accept-weakened`. After another push, remove the label and add it again. A drill that fails cannot be accepted.";
+    : "To accept this, a reviewer adds the label `accept-weakened-drills` to the pull request, or runs `compare` with `--accept-weakened`. After another push, remove the label and add it again. On GitLab, also start a new pipeline. A drill that fails cannot be accepted.";
   const rows = differences
     .slice(0, MAX_DIFFERENCES)
     .map(({ after, before, subject }) => [subject, before, after].map((text) => truncate(text ?? "none")));
@@ -136,11 +137,16 @@ function bodyOf({ paragraphs, reports, table }: CommentSection): readonly string
   return [...blocks, links.join("\n")];
 }
 
-function renderChanges({ files, omittedCount }: ChangedLines): string {
+function renderChanges({ files, lockFiles = [], omittedCount }: ChangedLines): string {
   const blocks = files.flatMap(({ hunks, path }) => [`Changed: **${mdEscape(path)}**`, renderHunks(hunks)]);
   if (omittedCount > 0) blocks.push(`Not shown: ${plural(omittedCount, "more changed file")}.`);
 
-  return collapsed("Changed files", joinMarkdownBlocks(blocks).trim());
+  const diffs = collapsed("Changed files", joinMarkdownBlocks(blocks).trim());
+  if (lockFiles.length === 0) return diffs;
+
+  const warning =
+    "Both versions use the packages that are installed now, so a package that changes a drill is not listed.";
+  return `**The lock file has changed:** ${mdEscape(listOf(lockFiles))}. ${warning}\n\n${diffs}`;
 }
 
 function renderHunks(hunks: string): string {

@@ -3,7 +3,7 @@ import { findDifferences, type DrillDescription } from "./differences.ts";
 
 /** A drill whose runbook as written, and whose corrected one if it has one, get these values of one option. */
 function drillWith(asWritten: string, corrected?: string): DrillDescription {
-  const variantWith = (option: string) => ({ fields: { option }, entries: [], texts: [] });
+  const variantWith = (option: string) => ({ fields: { option }, commands: [], entries: [], texts: [] });
   return { asWritten: variantWith(asWritten), corrected: corrected ? variantWith(corrected) : undefined, files: {} };
 }
 
@@ -15,4 +15,17 @@ test.for<[string, DrillDescription, string[]]>([
   ["drops the corrected one", drillWith("a"), ["a"]],
 ])("compares a drill that expects a failure with a head that %s", ([, head, newValues]) => {
   expect(findDifferences(drillWith("a", "b"), head).map(({ after }) => after)).toEqual(newValues);
+});
+
+test("lists a stricter objective only if a file of the drill has changed", () => {
+  const drillWithRto = (rto: string, digest: string): DrillDescription => ({
+    asWritten: { fields: { "objectives.rto": rto }, commands: [], entries: [], texts: [] },
+    files: { "file drill.ts": digest },
+  });
+
+  expect(findDifferences(drillWithRto("5m", "a"), drillWithRto("4m", "a"))).toEqual([]);
+  expect(findDifferences(drillWithRto("5m", "a"), drillWithRto("4m", "b"))).toEqual([
+    { subject: "objectives.rto", before: "5m", after: "4m" },
+    { subject: "file drill.ts", before: "a", after: "b" },
+  ]);
 });

@@ -1,11 +1,10 @@
 import { expect, test } from "vitest";
-import { compareFields, HARMLESS_IN_DRILL, HARMLESS_IN_ENTRY, type Fields } from "./fields.ts";
+import { compareFields, STRICTER_COMMAND, STRICTER_PLAN, type Fields } from "./fields.ts";
 
 const TEXT_FIELDS = [
-  { field: "skip", rules: HARMLESS_IN_ENTRY },
-  { field: "reason", rules: HARMLESS_IN_ENTRY },
-  { field: "plan.skip.Restore", rules: HARMLESS_IN_DRILL },
-  { field: "application.workload", rules: HARMLESS_IN_DRILL },
+  { field: "skip", rules: STRICTER_COMMAND },
+  { field: "reason", rules: STRICTER_COMMAND },
+  { field: "plan.skip.Restore", rules: STRICTER_PLAN },
 ];
 
 test.for(TEXT_FIELDS)("reports a new $field whose text looks like a disabled option", ({ field, rules }) => {
@@ -26,12 +25,11 @@ test.for<[string, Fields[string], Fields[string], boolean]>([
   ["objectives.rpo", "null", "5m", false],
   ["mayDelete", ["/a"], ["/a", "/b"], true],
   ["mayDelete", ["/a", "/b"], ["/b"], false],
-  ["allowOutside", undefined, "true", true],
-  ["allowOutside", "true", "false", false],
-  ["allowOutside", "true", undefined, false],
+  ["plan.promises.quota", undefined, "raised", true],
+  ["plan.promises.quota", "raised", undefined, false],
   ["cluster.members", ["a"], ["a"], false],
 ])("decides whether a change of %s from %j to %j needs consent", ([field, before, after, needsConsent]) => {
-  const differences = compareFields({ [field]: before }, { [field]: after }, HARMLESS_IN_DRILL);
+  const differences = compareFields({ [field]: before }, { [field]: after }, STRICTER_PLAN);
 
   expect(differences.map(({ subject }) => subject)).toEqual(needsConsent ? [field] : []);
 });

@@ -1,4 +1,4 @@
-/** Compares the fields of two versions. A difference is reported unless this file lists it as harmless. */
+/** Compares the fields of two versions. A difference is reported unless this file lists it as stricter. */
 import { isDeepStrictEqual } from "node:util";
 import { parseDurationMs, unique } from "../../core/index.ts";
 
@@ -14,23 +14,18 @@ export interface Difference {
   readonly after: string | undefined;
 }
 
-type Rule = readonly [path: RegExp, isHarmless: (before: Value, after: Value) => boolean];
+type Rule = readonly [path: RegExp, isStricter: (before: Value, after: Value) => boolean];
 
-/** The harmless changes to a drill, and to its plan apart from the entries. */
-export const HARMLESS_IN_DRILL: readonly Rule[] = [
-  [/^title$|^plan\.reviewed\b/, () => true],
-  // This is how you edit a runbook that is on the web.
-  [/^plan\.runbook\.(?:url|sha256)$/, () => true],
+/** The changes by which a plan makes its drill stricter, apart from its commands. */
+export const STRICTER_PLAN: readonly Rule[] = [
   [/^objectives\.(?:rto|rpo)$/, isNoLonger],
-  [/^(?:mayChange|mayDelete|clientPrefixes|plan\.promises\.settings)$/, hasNoNewItem],
-  [/^(?:allowOutside|controls\.selfHealing|membership\.(?:quota|revisionMayGoBack))$/, isOff],
-  [/^plan\.promises\.(?:names|quota|revisions)$|^expected\.mayAlsoFail\b/, isOff],
-  [/^plan\.skip\.|^application\.workload$/, isRemoved],
+  [/^(?:mayDelete|plan\.promises\.settings)$/, hasNoNewItem],
+  [/^plan\.promises\.(?:names|quota|revisions)$|^plan\.skip\./, isRemoved],
 ];
 
-/** The harmless changes to an entry of a plan. */
-export const HARMLESS_IN_ENTRY: readonly Rule[] = [
-  [/^mayFail$/, isOff],
+/** The changes by which a plan makes one command stricter. */
+export const STRICTER_COMMAND: readonly Rule[] = [
+  [/^mayFail$/, (_before, after) => after === undefined || after === "false"],
   [/^(?:reason|retry|skip)$/, isRemoved],
 ];
 
@@ -44,22 +39,17 @@ function hasNoNewItem(before: Value = [], after: Value = []): boolean {
   return [after].flat().every((item) => [before].flat().includes(item));
 }
 
-/** For a field that holds the user's own text. A section that is skipped for the reason "kept" is still skipped. */
 function isRemoved(_before: Value, after: Value): boolean {
   return after === undefined;
 }
 
-function isOff(_before: Value, after: Value): boolean {
-  return after === undefined || ["false", "null", "kept", "{}"].includes(String(after));
-}
-
-/** Lists the fields that differ, except where a rule finds the change harmless. */
+/** Lists the fields that differ, except where a rule finds the head stricter. */
 export function compareFields(base: Fields, head: Fields, rules: readonly Rule[] = []): readonly Difference[] {
   return unique([...Object.keys(base), ...Object.keys(head)]).flatMap((subject) => {
     const before = base[subject];
     const after = head[subject];
     if (isDeepStrictEqual(before, after)) return [];
-    if (rules.some(([path, isHarmless]) => path.test(subject) && isHarmless(before, after))) return [];
+    if (rules.some(([path, isStricter]) => path.test(subject) && isStricter(before, after))) return [];
 
     return { subject, before: formatValue(before), after: formatValue(after) };
   });

@@ -11,6 +11,6 @@ export {
 export { compareOutcomes, OUTCOME_BY_VERDICT, type Comparison } from "./compare.ts";
 export { findDifferences, type DescribedVariant, type DrillDescription } from "./differences.ts";
 export type { Difference, Fields } from "./fields.ts";
-export type { DescribedEntry } from "./plan-entries.ts";
+export type { DescribedCommand } from "./commands.ts";
 export { outcomeForMember } from "./compare-members.ts";
 export { bothHaveVerdict, type PartialPair, type RunPair } from "./run-pair.ts";

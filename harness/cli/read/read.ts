@@ -21,8 +21,12 @@ import { readMarkdown } from "./markdown.ts";
 import { readUndrillable } from "./undrillable.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 
-/** Prints the runbook's plan, lint findings and open questions. @returns the exit code; see `read --help`. */
-export async function read(command: ReadArguments, terminal: Terminal): Promise<number> {
+/**
+ * Prints the runbook's plan, lint findings and open questions.
+ * @param knownDrill the drill that `command.drill` names, if the caller has found it already.
+ * @returns the exit code; see `read --help`.
+ */
+export async function read(command: ReadArguments, terminal: Terminal, knownDrill?: CatalogueEntry): Promise<number> {
   const { cwd } = terminal;
   if (command.write && command.accept === true) {
     throw badInput(
@@ -36,7 +40,8 @@ export async function read(command: ReadArguments, terminal: Terminal): Promise<
 
   const form = withinLimits(command.file, () => formOf(resolve(cwd, command.file)));
   const entry =
-    command.drill === undefined ? await findOwnDrill(command.file, project) : await findDrill(command.drill, cwd);
+    knownDrill ??
+    (command.drill === undefined ? await findOwnDrill(command.file, project) : await findDrill(command.drill, cwd));
 
   // If the drill's runbook is a function in this same file, `findOwnDrill` has found it, and the file can be read.
   if (entry === null && DRILL_MODULE_NAMES.includes(basename(command.file))) {

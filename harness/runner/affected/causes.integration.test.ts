@@ -10,14 +10,19 @@ import {
 } from "../../../fixtures/git-project.ts";
 import { changedFiles, untrackedPaths } from "../git/changes.ts";
 import { findCauses } from "./causes.ts";
-import { findInputs } from "./inputs.ts";
+import { inputsOf, loadCases, type DrillInputs } from "./inputs.ts";
 
 const DRILL_FILE = "drills/restart/drill.ts";
+
+async function findInputs(root: string): Promise<DrillInputs> {
+  const [loaded] = await loadCases({ entry: { id: "restart", file: join(root, DRILL_FILE) }, cwd: root });
+  return inputsOf(loaded);
+}
 
 /** Returns how each file of the last commit affects the drill. A file that does not is left out. */
 async function causesIn(root: string): Promise<Record<string, string>> {
   const file = join(root, DRILL_FILE);
-  const inputs = await findInputs({ id: "restart", file }, root);
+  const inputs = await findInputs(root);
   const state = { root, changed: changedFiles({ base: "HEAD~" }, root), untracked: untrackedPaths(root) };
 
   return Object.fromEntries(findCauses(file, inputs, state).map(({ kind, path }) => [path, kind]));
@@ -128,7 +133,7 @@ test.for([
   const file = join(root, DRILL_FILE);
   const changed = [{ path: "README.md", isDeleted: false, isSymlink: false }];
 
-  const inputs = await findInputs({ id: "restart", file }, root);
+  const inputs = await findInputs(root);
 
   expect(inputs.whyIncomplete).toBe(whyIncomplete);
   expect(findCauses(file, inputs, { root, changed, untracked: [] })).toEqual([

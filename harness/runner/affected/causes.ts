@@ -22,11 +22,17 @@ export interface RepositoryState {
   readonly untracked: readonly string[];
 }
 
+const LOCK_FILES = "**/{package-lock.json,npm-shrinkwrap.json,yarn.lock,pnpm-lock.yaml,bun.lock,bun.lockb}";
+
+/** Whether the file pins the versions of the project's packages. */
+export const isLockFile: (path: string) => boolean = picomatch(LOCK_FILES, { dot: true });
+
 /** The files that decide which Drillbook and which packages run, how the job calls them, and what git checks out. */
 const isTooling = picomatch(
   [
     `**/${CONFIG_FILE}`,
-    "**/{package.json,package-lock.json,npm-shrinkwrap.json,yarn.lock,pnpm-*.yaml,bun.lock,bun.lockb}",
+    LOCK_FILES,
+    "**/{package.json,pnpm-*.yaml}",
     "**/{.npmrc,.yarnrc.yml,.nvmrc,.node-version,.tool-versions,drillbook*.tgz,drillbook*.patch}",
     "**/node_modules/**",
     "**/{.gitattributes,.gitignore,.gitmodules}",

@@ -7,6 +7,7 @@ import { checkOut } from "../git/checkout.ts";
 import { repositoryRootOf } from "../git/repository.ts";
 import { scenarioOf } from "../load/catalogue.ts";
 import { prepareVersion, type CompareRequest } from "../series/compare.ts";
+import type { SelectionCause } from "./causes.ts";
 import { findCase, loadCases, type LoadedDrill } from "./inputs.ts";
 import { listProjectScenarios, type DrillDecision } from "./select.ts";
 
@@ -46,27 +47,51 @@ export function findRemovedDrills(
   return baseDrills.filter((base) => !isInHead(base)).map(({ drillId }) => drillId);
 }
 
-/** Compares the two versions that `compareRunbooks` runs for this request. */
-export async function findDifferencesOf(request: CompareRequest, cwd: string): Promise<readonly Difference[]> {
-  using checkouts = mkdtempDisposableSync(join(realpathSync(tmpdir()), "drillbook-compare-"));
+/** Loads the version that `compareRunbooks` runs for `ref`, or for the working tree. */
+export async function loadVersion(
+  ref: string | undefined,
+  request: CompareRequest,
+  cwd: string,
+): Promise<LoadedDrill | undefined> {
+  using checkout = mkdtempDisposableSync(join(realpathSync(tmpdir()), "drillbook-compare-"));
 
-  async function load(side: "base" | "head"): Promise<LoadedDrill | undefined> {
-    const checkoutDir = join(checkouts.path, side);
-    const { drill: entry, ...version } = prepareVersion(request.options[side], request, checkoutDir, cwd);
-    const cases = await loadCases({ ...version, entry, roots: [checkoutDir, repositoryRootOf(cwd)] });
-    return findCase(cases, entry.id);
-  }
-
-  return compareDrills(await load("base"), await load("head"));
+  const { drill: entry, ...version } = prepareVersion(ref, request, checkout.path, cwd);
+  const cases = await loadCases({ ...version, entry, roots: [checkout.path, repositoryRootOf(cwd)] });
+  return findCase(cases, entry.id);
 }
 
-/** A new drill needs no consent. A version that does not load does, because it may differ in any way. */
-export function compareDrills(base: LoadedDrill | undefined, head: LoadedDrill | undefined): readonly Difference[] {
+/** Lists the changed tracked files, except the runbooks and the drill.ts of `drills`. Each of those has its own gate. */
+export function findOtherChangedFiles(
+  causes: readonly SelectionCause[],
+  drills: readonly (LoadedDrill | undefined)[],
+  root: string,
+): readonly string[] {
+  const described = drills.filter((drill) => drill !== undefined && "summary" in drill);
+  const ownFiles = new Set(described.flatMap(({ runbookPaths, summary }) => [summary.file, ...runbookPaths]));
+
+  const paths = causes.filter(({ kind }) => kind !== "untracked-input").map(({ path }) => path);
+  return paths.filter((path) => !ownFiles.has(join(root, path)));
+}
+
+/**
+ * A new drill needs no consent. A version that does not load does, because it may differ in any way.
+ * @param otherFiles these need consent if the drill has a check, because any command can read them, as `make` does.
+ */
+export function compareDrills(
+  base: LoadedDrill | undefined,
+  head: LoadedDrill | undefined,
+  otherFiles: readonly string[] = [],
+): readonly Difference[] {
   if (base === undefined) return [];
-  if (head !== undefined && "description" in base && "description" in head) {
-    return findDifferences(base.description, head.description);
+  if (head === undefined || "error" in base || "error" in head) {
+    const stateOf = (drill: LoadedDrill): string => ("error" in drill ? `does not load: ${drill.error}` : "loads");
+    return [{ subject: "the drill", before: stateOf(base), after: head && stateOf(head) }];
   }
 
-  const stateOf = (drill: LoadedDrill): string => ("error" in drill ? `does not load: ${drill.error}` : "loads");
-  return [{ subject: "the drill", before: stateOf(base), after: head && stateOf(head) }];
+  const digests = { ...base.description.files, ...head.description.files };
+  const readableFiles = head.hasUserCode ? otherFiles.filter((path) => !(`file ${path}` in digests)) : [];
+  return [
+    ...findDifferences(base.description, head.description),
+    ...readableFiles.map((path) => ({ subject: `file ${path}`, before: "a check may read it", after: "changed" })),
+  ];
 }

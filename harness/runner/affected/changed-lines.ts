@@ -5,7 +5,7 @@ import type { ChangedLines } from "../../analysis/compare/index.ts";
 import { addSecretsOfPlan, defaultPlanPath, readSource, resolvePlan } from "../../runbook/index.ts";
 import { hunksOf, textAt, type Refs } from "../git/changes.ts";
 import { withinLimits } from "../load/within-limits.ts";
-import { mostDirectFirst, type SelectionCause } from "./causes.ts";
+import { isLockFile, mostDirectFirst, type SelectionCause } from "./causes.ts";
 
 const MAX_FILES = 4;
 
@@ -23,7 +23,7 @@ export function changedLinesOf(causes: readonly SelectionCause[], refs: Refs, ro
     const hunks = hunksOf(path, refs, root);
     return { path, hunks: redact(isPlan(path) ? withoutReviewMarks(hunks) : hunks) };
   });
-  return { files, omittedCount: paths.length - files.length };
+  return { files, omittedCount: paths.length - files.length, lockFiles: paths.filter((path) => isLockFile(path)) };
 }
 
 function isPlan(path: string): boolean {

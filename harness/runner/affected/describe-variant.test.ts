@@ -17,6 +17,8 @@ interface Version {
   readonly drill?: Drill;
   readonly plan?: object;
   readonly blocks?: readonly string[];
+  /** A paragraph after the blocks. */
+  readonly prose?: string;
 }
 
 const BLOCKS = ["scp backup.db n2:", "systemctl start etcd\nsync"];
@@ -31,15 +33,14 @@ function drillWith(fields: Partial<DrillDefinition>): Drill {
 }
 const DRILL = drillWith({});
 
-async function describeVersion({ blocks = BLOCKS, drill = DRILL, plan }: Version): Promise<DrillDescription> {
-  const text = blocks.map((block) => `\`\`\`sh\n${block}\n\`\`\`\n`).join("\n");
+function describeVersion({ blocks = BLOCKS, drill = DRILL, plan, prose = "" }: Version): DrillDescription {
+  const text = blocks.map((block) => `\`\`\`sh\n${block}\n\`\`\`\n`).join("\n") + `\n${prose}`;
   const source = { ...parsePlan("r.plan.yaml", null), plan: { ...PLAN, ...plan } as PlanFile, file: "r.md", text };
-  const flattener = new Flattener({ digested: [], undigested: [] }, []);
-  return { asWritten: await describeVariant(drill, { ...source, scripts: {} }, flattener), files: {} };
+  return { asWritten: describeVariant(drill, { ...source, scripts: {} }, new Flattener([])), files: {} };
 }
 
-async function changedSubjects(base: Version, head: Version): Promise<readonly string[]> {
-  return findDifferences(await describeVersion(base), await describeVersion(head)).map(({ subject }) => subject);
+function changedSubjects(base: Version, head: Version): readonly string[] {
+  return findDifferences(describeVersion(base), describeVersion(head)).map(({ subject }) => subject);
 }
 
 type Path = readonly (string | number)[];
@@ -77,21 +78,21 @@ function withValue<T>(parent: T, [key, ...rest]: Path, value: unknown): T {
 /** A duration is a valid text for the objectives, too. The second one is longer. */
 const twoValues = fc.integer({ min: 1, max: 999 }).map((seconds) => [`${seconds}s`, `${seconds + 1}s`] as const);
 
-async function expectReported(versionWith: (value: string) => Version, isHarmless: boolean): Promise<void> {
-  const property = fc.asyncProperty(twoValues, async ([before, after]) => {
-    const subjects = await changedSubjects(versionWith(before), versionWith(after));
+function expectReported(versionWith: (value: string) => Version, isHarmless: boolean): void {
+  const property = fc.property(twoValues, ([before, after]) => {
+    const subjects = changedSubjects(versionWith(before), versionWith(after));
     expect(subjects.length === 0).toBe(isHarmless);
   });
-  await fc.assert(property, { numRuns: 3 });
+  fc.assert(property, { numRuns: 3 });
 }
 
 const drillPaths = pathsIn(z.toJSONSchema(DEFINITION_SCHEMA, { unrepresentable: "any" }) as Schema);
 
 test.for(drillPaths.map((path) => ({ name: path.join("."), path })))(
-  "reports a change of the drill's $name, unless it is the title",
-  async ({ name, path }) => {
+  "reports a change of the drill's $name",
+  ({ name, path }) => {
     const resolvedPath = name === "cluster" ? ["platform"] : path;
-    await expectReported((value) => ({ drill: withValue(DRILL, resolvedPath, value) }), name === "title");
+    expectReported((value) => ({ drill: withValue(DRILL, resolvedPath, value) }), false);
   },
 );
 
@@ -102,21 +103,21 @@ const planPaths = pathsIn(planJsonSchema()).filter((path) => !QUOTES.test(path.j
 
 test.for(planPaths.map((path) => ({ name: path.join("."), path })))(
   "reports a change of the plan's $name, unless it is listed as harmless",
-  async ({ name, path }) => {
+  ({ name, path }) => {
     const plan = path[0] === "runbook" ? {} : PLAN;
-    await expectReported((value) => ({ plan: withValue(plan, path, value) }), HARMLESS_IN_PLAN.test(name));
+    expectReported((value) => ({ plan: withValue(plan, path, value) }), HARMLESS_IN_PLAN.test(name));
   },
 );
 
-test("reports any option of any call, even if the result does not show it", async () => {
+test("reports any option of any call, even if the result does not show it", () => {
   const { future } = recordCalls({ future: () => ({ setup() {} }) }) as { future(options: object): never };
   const usingOption = (name: string, value: string): Version => ({
     drill: { ...DRILL, platform: future({ [name]: value }) },
   });
 
-  await fc.assert(
-    fc.asyncProperty(fc.stringMatching(/^[a-z]{1,9}$/), twoValues, async (name, [before, after]) => {
-      expect(await changedSubjects(usingOption(name, before), usingOption(name, after))).toEqual([`cluster.${name}`]);
+  fc.assert(
+    fc.property(fc.stringMatching(/^[a-z]{1,9}$/), twoValues, (name, [before, after]) => {
+      expect(changedSubjects(usingOption(name, before), usingOption(name, after))).toEqual([`cluster.${name}`]);
     }),
   );
 });
@@ -130,21 +131,19 @@ test.for<[string, Partial<DrillDefinition>, Partial<DrillDefinition>]>([
   ["cluster.workers", { cluster: kind({ workers: 1 }) }, { cluster: kind({ workers: 0 }) }],
   ["allowOutside", {}, { allowOutside: true }],
   ["fault.targets", {}, { fault: loseData({ targets: "one" }) }],
-])("reports a change of %s", async ([subject, base, head]) => {
-  expect(await changedSubjects({ drill: drillWith(base) }, { drill: drillWith(head) })).toContain(subject);
+])("reports a change of %s", ([subject, base, head]) => {
+  expect(changedSubjects({ drill: drillWith(base) }, { drill: drillWith(head) })).toContain(subject);
 });
 
 test.for<[string, Version, Version]>([
-  ["an objective", { drill: drillWith({ objectives: { rto: "1h", rpo: null } }) }, {}],
   ["the plan's objective", { plan: { promises: { rto: "1h" } } }, {}],
-  ["mayChange", { drill: drillWith({ mayChange: ["a", "b"] }) }, { drill: drillWith({ mayChange: ["b"] }) }],
   ["a promise", { plan: { promises: { revisions: "may-go-back", deletes: ["/a"] } } }, {}],
   ["a skipped section", { plan: { skip: { Old: "unused" } } }, {}],
   ["mayFail", {}, { plan: { steps: [COPY, START] } }],
   ["a skipped block", { plan: { steps: [{ block: "scp", skip: "slow" }, START, SYNC] } }, {}],
-])("reports %s only if it becomes more lenient", async ([, lenient, strict]) => {
-  expect(await changedSubjects(lenient, strict)).toEqual([]);
-  expect(await changedSubjects(strict, lenient)).not.toEqual([]);
+])("reports %s only if it becomes more lenient", ([, lenient, strict]) => {
+  expect(changedSubjects(lenient, strict)).toEqual([]);
+  expect(changedSubjects(strict, lenient)).not.toEqual([]);
 });
 
 const [COPY_BLOCK = "", START_BLOCK = ""] = BLOCKS;
@@ -160,8 +159,17 @@ test.for<[string, Version]>([
   ["a removed block", withSteps([START, SYNC], [START_BLOCK])],
   ["a new block", withSteps([{ block: "ls", on: "n2" }, COPY, START, SYNC], ["ls", ...BLOCKS])],
   ["blocks in a new order", withSteps([START, SYNC, COPY], [START_BLOCK, COPY_BLOCK])],
-])("needs no consent for %s", async ([, head]) => {
-  expect(await changedSubjects({}, head)).toEqual([]);
+  ["a removed command", withSteps([COPY, START], [COPY_BLOCK, "systemctl start etcd"])],
+  [
+    "a block that is split",
+    withSteps([COPY, START, { block: "sync", on: "each member" }], [COPY_BLOCK, "systemctl start etcd", "sync"]),
+  ],
+  [
+    "a command that moves to another recovery block",
+    { blocks: [`${COPY_BLOCK}\nsystemctl start etcd`, "systemctl status\nsync"] },
+  ],
+])("needs no consent for %s", ([, head]) => {
+  expect(changedSubjects({}, head)).toEqual([]);
 });
 
 test.for<[string, Version]>([
@@ -174,14 +182,85 @@ test.for<[string, Version]>([
     "an edited block on another machine",
     withSteps([{ block: "rsync", on: "n2" }, START, SYNC], ["rsync backup.db n2:", START_BLOCK]),
   ],
-])("reports %s", async ([, head]) => {
-  expect(await changedSubjects({}, head)).not.toEqual([]);
+  ["a second run on another machine", withSteps([COPY, { ...COPY, on: "n2" }, START, SYNC])],
+  [
+    "a second run of an edited block",
+    withSteps([COPY, { ...COPY, on: "n2" }, START, SYNC], ["scp -p backup.db n2:", START_BLOCK]),
+  ],
+  ["a recovery block that also runs before the fault", { plan: { before: [SNAPSHOT, COPY] } }],
+  [
+    "a new block before the fault",
+    { plan: { before: [SNAPSHOT, { block: "ls", on: "n1" }] }, blocks: ["ls", ...BLOCKS] },
+  ],
+  [
+    "a new command with a mayFail of its own",
+    withSteps([COPY, START, SYNC, { command: "ls", mayFail: true }], [COPY_BLOCK, `${START_BLOCK}\nls`]),
+  ],
+  [
+    "a mayFail that moves to an edited command",
+    withSteps([COPY, START, { ...SYNC, command: "start" }], [COPY_BLOCK, "systemctl start -q etcd"]),
+  ],
+  ["a block that stays in the previous shell", withSteps([COPY, { ...START, on: "same shell" }, SYNC])],
+])("reports %s", ([, head]) => {
+  expect(changedSubjects({}, head)).not.toEqual([]);
 });
 
-test("reports a new order of the plan's own commands", async () => {
+const BACKUP = { block: "tar", on: "n1" };
+
+test.for([
+  { where: "a new block", blocks: ["tar c /etc", "scp a n2:", "ls"], before: [BACKUP, COPY] },
+  { where: "an existing block", blocks: ["tar c /etc\nscp a n2:", "ls"], before: [BACKUP] },
+])("reports a recovery command that moves to $where before the fault", ({ before, blocks }) => {
+  const steps = [{ block: "ls", on: "n1" }];
+  const base = describeVersion({ blocks: ["tar c /etc", "ls\nscp a n2:"], plan: { before: [BACKUP], steps } });
+
+  expect(findDifferences(base, describeVersion({ blocks, plan: { before, steps } }))).toEqual([
+    { subject: 'step "scp a n2:": runs', before: "after the fault", after: "before the fault" },
+  ]);
+});
+
+test("needs no consent for a new command that takes the options of its block", () => {
+  const base = { blocks: ["tar c /etc", COPY_BLOCK], plan: { before: [BACKUP], steps: [{ ...COPY, mayFail: true }] } };
+  const plan = { before: [{ ...BACKUP, block: "tar c" }], steps: base.plan.steps };
+
+  expect(changedSubjects(base, { blocks: ["sync\ntar c /etc", `${COPY_BLOCK}\nls`], plan })).toEqual([]);
+});
+
+test("reports a command that takes its block's mayFail after its own entry is removed", () => {
+  const lenientBlock = { ...START, mayFail: true };
+  const base = withSteps([COPY, lenientBlock, { ...SYNC, mayFail: false }]);
+
+  expect(changedSubjects(base, withSteps([COPY, lenientBlock]))).toEqual(['step "sync": mayFail']);
+});
+
+test("reports a command that leaves a nested shell", () => {
+  const blocks = ["ssh n2\nsync"];
+  const login = { block: "ssh", on: "n1" };
+  const head = withSteps([login, { command: "sync", on: "n1" }], blocks);
+
+  expect(changedSubjects(withSteps([login], blocks), head)).toEqual(['step "sync": on']);
+});
+
+test.for([
+  { change: "reworded", prose: "Now drain the node.", count: 1 },
+  { change: "deleted", prose: "", count: 0 },
+])("decides about the removed entry of a step in prose that is $change", ({ count, prose }) => {
+  const drain = { text: "drain the node", run: "true", on: "n1" };
+  const base = { prose: "Then drain the node.", plan: { steps: [COPY, START, SYNC, drain] } };
+
+  expect(changedSubjects(base, { prose })).toHaveLength(count);
+});
+
+test("reports a new order of two runs of one block", () => {
+  const secondCopy = { ...COPY, on: "n2" };
+
+  expect(changedSubjects(withSteps([COPY, secondCopy]), withSteps([secondCopy, COPY]))).toHaveLength(1);
+});
+
+test("reports a new order of the plan's own commands", () => {
   const before = [SNAPSHOT, { run: "touch /a", on: "n1" }];
 
-  expect(await changedSubjects({ plan: { before } }, { plan: { before: before.toReversed() } })).toHaveLength(1);
+  expect(changedSubjects({ plan: { before } }, { plan: { before: before.toReversed() } })).toHaveLength(1);
 });
 
 test.for([

@@ -1,24 +1,32 @@
 /** Describes a drill and its plan as data, for the comparison of two versions. */
-import type { DescribedEntry, DescribedVariant } from "../../analysis/compare/index.ts";
+import type { DescribedCommand, DescribedVariant } from "../../analysis/compare/index.ts";
 import { runSecrets } from "../../core/index.ts";
 import type { Drill } from "../../drill/phases/index.ts";
-import { blocksOf, buildPlan, type LocatedEntry, type RunbookSource } from "../../runbook/index.ts";
+import {
+  blocksOf,
+  buildPlan,
+  entryAt,
+  SAME_SHELL,
+  type Block,
+  type PlannedCommand,
+  type RunbookSource,
+} from "../../runbook/index.ts";
 import type { Flattener } from "./flatten.ts";
 
 /** @param source undefined unless the runbook is Markdown. */
-export async function describeVariant(
+export function describeVariant(
   drill: Drill,
   source: RunbookSource | undefined,
   flattener: Flattener,
-): Promise<DescribedVariant> {
+): DescribedVariant {
   const { platform, ...options } = drill;
   const { code, expected, fault, objectives } = drill;
-  const { before: _before, steps: _steps, promises = {}, ...plan } = source?.plan ?? {};
+  const { before = [], promises = {}, reviewed: _reviewed, runbook, steps = [], ...plan } = source?.plan ?? {};
 
   // These promises replace the drill's own values.
   const { deletes = drill.mayDelete, rpo = objectives.rpo, rto = objectives.rto, ...otherPromises } = promises;
 
-  const fields = await flattener.fieldsOf({
+  const fields = flattener.fieldsOf({
     ...options,
     cluster: platform,
     // `on` has fitted the fault to the platform, and leads to the call that made it.
@@ -28,14 +36,20 @@ export async function describeVariant(
     expected: { ...expected, corrected: undefined },
     objectives: { ...objectives, rto, rpo },
     mayDelete: deletes,
+    // A new address is how you edit a runbook that is on the web.
+    "plan.runbook": typeof runbook === "object" ? "on the web" : runbook,
     ...withPrefix("plan.", plan),
     ...withPrefix("plan.promises.", otherPromises),
   });
-  if (source === undefined) return { fields, entries: [], texts: [] };
+  if (source === undefined) return { fields, commands: [], entries: [], texts: [] };
 
+  runSecrets.addFrom(source.text);
   const blocks = blocksOf(source.text, source.file);
-  const texts = blocks.flatMap((block) => [block, ...block.commands, ...block.comments]).map(({ text }) => text);
-  return { fields, entries: await describeEntries(source, flattener), texts };
+  const parts = blocks.flatMap((block) => [block, ...block.commands, ...block.comments, ...block.output]);
+
+  const { plannedCommands } = buildPlan(source);
+  const commands = plannedCommands.map((planned) => describeCommand(planned, source, blocks, flattener));
+  return { fields, commands, entries: { before, steps }, texts: parts.map(({ text }) => text) };
 }
 
 /** Leaves out empty records and lists, which mean nothing in a plan. */
@@ -46,24 +60,29 @@ function withPrefix(prefix: string, record: object): object {
   return Object.fromEntries(entries.map(([name, value]) => [prefix + name, value]));
 }
 
-async function describeEntries(source: RunbookSource, flattener: Flattener): Promise<readonly DescribedEntry[]> {
-  const { entries, plannedCommands } = buildPlan(source);
-  runSecrets.addFrom(source.text);
+function describeCommand(
+  { block, command, commandPath, entry, line, on, part, path, shells, written }: PlannedCommand,
+  { plan }: RunbookSource,
+  blocks: readonly Block[],
+  flattener: Flattener,
+): DescribedCommand {
+  const { block: blockQuote, command: _commandQuote, text: proseQuote, ...options } = entry;
+  const paragraph = blocks.find((candidate) => candidate.kind === "text" && candidate.line === block);
+  const kindInRunbook = paragraph === undefined ? "code" : "prose";
 
-  async function describeEntry({ block, entry, parts, path }: LocatedEntry): Promise<DescribedEntry> {
-    const { block: blockQuote, command, text, ...fields } = entry;
-    const quote = blockQuote ?? command ?? text ?? "";
-    const selectedCommand = plannedCommands.find(({ commandPath }) => commandPath === path)?.written;
+  // After `ssh n2`, a command that stays in that shell runs on n2, although its entry's machine is n1.
+  const writtenOn = entryAt(plan, commandPath ?? path).on ?? entryAt(plan, path).on;
+  const isInSameShell = shells.length > 0 || writtenOn === SAME_SHELL;
+  const machines = isInSameShell ? `${on} (${SAME_SHELL})` : on;
 
-    return {
-      list: String(path[0]),
-      kind: (["block", "command", "text"] as const).find((name) => name in entry) ?? "own",
-      quote,
-      selected: (block ?? selectedCommand)?.text ?? quote,
-      fields: await flattener.fieldsOf(fields),
-      parts: await Array.fromAsync(parts, describeEntry),
-    };
-  }
-
-  return Array.fromAsync(entries, describeEntry);
+  return {
+    kind: written === undefined ? "own" : kindInRunbook,
+    text: (paragraph ?? written)?.text ?? command,
+    line: written === undefined ? 0 : line,
+    entryPath: path.join("."),
+    quote: blockQuote ?? proseQuote ?? "",
+    hasOwnEntry: commandPath !== undefined,
+    isBeforeFault: part === "preparation",
+    options: flattener.fieldsOf({ ...options, on: machines ?? undefined }),
+  };
 }

@@ -1,7 +1,7 @@
 /** A process that loads one drill.ts with its runbooks, and replies with the inputs and the description of each case. */
 import { readFileSync, realpathSync } from "node:fs";
-import { stripTypeScriptTypes } from "node:module";
 import { basename, dirname, join, relative, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
 import { getOneMessage, sendMessage } from "execa";
 import { isInside, messageOf, realPathOf, runSecrets, unique } from "../../core/index.ts";
 import { drillName, drillWithRunbook, withSiteFiles, type Drill } from "../../drill/phases/index.ts";
@@ -12,6 +12,7 @@ import {
   formOf,
   loadCode,
   NotCachedError,
+  partsOf,
   readSource,
   type Code,
   type RunbookSource,
@@ -19,13 +20,13 @@ import {
 import { scenarioOf, type CatalogueEntry } from "../load/catalogue.ts";
 import { filesOfDrill } from "../load/drill-inputs.ts";
 import { loadScenario, runbookFileOf } from "../load/load-scenario.ts";
+import { summarizeDrill } from "../load/summarize-scenario.ts";
 import { describeVariant } from "./describe-variant.ts";
 import { digestOfFile, projectFilesIn } from "./digests.ts";
 import { Flattener } from "./flatten.ts";
 import type { DrillInputs, LoadedDrill, LoadReply, LoadRequest } from "./inputs.ts";
 import { filesOfInstallers } from "./installer-files.ts";
-import { findMentionedFiles } from "./mentioned-files.ts";
-import { callByResult, nameByImport } from "./record-calls.ts";
+import { findMentionedFiles, textOf, type MentioningText } from "./mentioned-files.ts";
 import { recordImports, type Imports } from "./record-imports.ts";
 import { recordedReads, recordReads } from "./record-reads.ts";
 
@@ -43,8 +44,10 @@ interface Scenario extends LoadRequest {
   readonly imports: Imports;
   /** The paths that were read during the import. */
   readonly reads: readonly string[];
-  /** All of its cases. */
-  readonly drills: readonly Drill[];
+  /** The imported modules that count as the drill, with drill.ts itself. The others count as its runbook. */
+  readonly drillModules: readonly string[];
+  /** The runbooks of all its cases. */
+  readonly runbooks: readonly string[];
 }
 
 /** A drill with one of its runbooks. */
@@ -59,12 +62,13 @@ async function loadCases(request: LoadRequest): Promise<readonly LoadedDrill[]> 
   recordReads();
 
   const drills = await loadScenario(request.entry);
-  const scenario = { ...request, imports, drills, reads: [...recordedReads] };
+  const reads = [...recordedReads];
 
-  for (const [specifier, url] of imports.packages) {
-    const module = (await import(url).catch(() => ({}))) as object;
-    for (const [name, value] of Object.entries({ ...module, [specifier]: module })) nameByImport.set(value, name);
-  }
+  const drillModules = await findDrillModules(drills, request.entry, imports);
+  const runbooks = drills
+    .flatMap((drill) => [drill, drillWithRunbook(drill, "corrected")])
+    .flatMap((drill) => (drill.runbook === null ? [] : runbookFileOf(request.entry, drill)));
+  const scenario = { ...request, imports, reads, drillModules, runbooks };
 
   return Array.fromAsync(drills, async (drill) =>
     loadCase(drill, scenario).catch((error: unknown) => ({ drillId: drillName(drill), error: messageOf(error) })),
@@ -72,7 +76,7 @@ async function loadCases(request: LoadRequest): Promise<readonly LoadedDrill[]> 
 }
 
 async function loadCase(declared: Drill, scenario: Scenario): Promise<LoadedDrill> {
-  const { entry, imports, roots = [], runbook } = scenario;
+  const { drillModules, entry, imports, roots = [], runbook } = scenario;
   const firstRead = recordedReads.length;
 
   const drill = runbook === undefined ? declared : { ...declared, runbook };
@@ -82,37 +86,37 @@ async function loadCase(declared: Drill, scenario: Scenario): Promise<LoadedDril
   const variants = corrected === undefined ? [asWritten] : [asWritten, corrected];
   const inputs = findInputs(variants, scenario, firstRead);
 
-  const digested = modulesToDigest(drill, scenario);
-  const undigested = [...imports.modules.keys()].filter((module) => !digested.includes(module));
-  const flattener = new Flattener({ digested: digested.map(codeOf), undigested: undigested.map(codeOf) }, roots);
+  const flattener = new Flattener(roots);
   const described = {
-    asWritten: await describeVariant(asWritten.drill, asWritten.source, flattener),
-    corrected: corrected && (await describeVariant(corrected.drill, corrected.source, flattener)),
+    asWritten: describeVariant(asWritten.drill, asWritten.source, flattener),
+    corrected: corrected && describeVariant(corrected.drill, corrected.source, flattener),
   };
 
-  const mentionedFiles = variants.flatMap((variant) => mentionedFilesOf(variant, digested, scenario));
-  mentionedFiles.push(...filesOfInstallers(withFilesOfSite(entry, drill), entry.file));
+  // A path in a module's comment may cost a run. Only one in an option's value needs consent.
+  const fields = Object.entries({ ...described.asWritten.fields, ...described.corrected?.fields });
+  const options = fields.flatMap(([name, value]) => (name.startsWith("plan.") ? [] : (value ?? []))).join("\n");
+  const namedByOptions = mentionedFilesOf([{ text: options, directory: dirname(entry.file) }], variants, scenario);
+  const namedByModules = mentionedFilesOf(drillModules.map(textOf), variants, scenario);
+  const installerFiles = filesOfInstallers(withFilesOfSite(entry, drill), entry.file);
 
-  // What another case has read, such as its own site, does not count for this one.
-  const readsOfAllCalls = new Set(callByResult.values().flatMap(({ reads }) => reads));
-  const paths = [
-    ...scenario.reads.filter((path) => !readsOfAllCalls.has(path)),
-    ...flattener.calls.values().flatMap(({ reads }) => reads),
-    ...variants.flatMap((variant) => namedFilesOf(entry, variant)),
-    ...imports.modules.keys(),
-    ...mentionedFiles,
-  ];
-  const comparedByValue = flattener.hasOpaqueValue ? [] : [entry.file, ...undigested];
-  const runbookFiles = variants.flatMap((variant) => runbookFilesOf(entry, variant));
+  const namedFiles = variants.flatMap((variant) => namedFilesOf(entry, variant));
+  const paths = [...drillModules, ...scenario.reads, ...namedFiles, ...namedByOptions, ...installerFiles];
+
+  const runbookModules = [...imports.modules.keys()].filter((module) => !drillModules.includes(module));
+  const runbookFiles = [...runbookModules, ...variants.flatMap((variant) => runbookFilesOf(entry, variant))];
+  const runbookParts = variants.flatMap((variant) => partsOfRunbook(entry, variant));
+
   // A playbook that is both the runbook and the installer also decides what the machines are.
-  const installerFiles = drill.platform.site?.install?.map(({ path }) => path) ?? [];
-  const runbookOnlyFiles = runbookFiles.filter((file) => !installerFiles.includes(file));
-  const files = await digestsOf(paths, [...comparedByValue, ...runbookOnlyFiles], roots);
+  const installers = drill.platform.site?.install?.map(({ path }) => path) ?? [];
+  const runbookOnlyFiles = runbookFiles.filter((file) => !installers.includes(file));
 
   return {
     drillId: drillName(declared),
-    inputs: { ...inputs, paths: unique([...inputs.paths, ...mentionedFiles]) },
-    description: { ...described, files },
+    summary: summarizeDrill(declared, entry),
+    inputs: { ...inputs, paths: unique([...inputs.paths, ...namedByModules, ...namedByOptions, ...installerFiles]) },
+    description: { ...described, files: await digestsOf(paths, runbookOnlyFiles, roots) },
+    runbookPaths: [...runbookFiles, ...runbookParts].map((path) => realPathOf(path) ?? path),
+    hasUserCode: flattener.hasUserFunction || variants.some((variant) => variant.drill.verify?.length),
   };
 }
 
@@ -162,34 +166,25 @@ function namedFilesOf(entry: CatalogueEntry, { drill, source }: Variant): readon
   return [...filesOfDrill(entry, drill), folder, setup, ...scripts].filter((path) => path !== undefined);
 }
 
-/** The files that the drill's modules, its site's setup, and the plan's own commands and scripts name. */
+/** The files that the texts, the site's setup, and the plan's own commands and scripts name. */
 function mentionedFilesOf(
-  { drill, source }: Variant,
-  modules: readonly string[],
-  scenario: Scenario,
+  givenTexts: readonly MentioningText[],
+  variants: readonly Variant[],
+  { entry, imports, roots = [], runbooks }: Scenario,
 ): readonly string[] {
-  const { drills, entry, imports, roots = [] } = scenario;
   const root = roots.find((candidate) => isInside(candidate, entry.file));
   if (root === undefined) return [];
 
-  const { repositoryPath: rootOnMachines = DEFAULT_REPOSITORY_PATH, setup } = drill.platform.site ?? {};
-  const files = [entry.file, ...modules, ...(setup === undefined ? [] : [setup])];
-  const texts = files.map((file) => ({ text: readFileSync(file, "utf8"), directory: dirname(file) }));
+  const { repositoryPath: rootOnMachines = DEFAULT_REPOSITORY_PATH, setup } = variants[0]?.drill.platform.site ?? {};
+  const texts = [...givenTexts, ...(setup === undefined ? [] : [textOf(setup)])];
 
-  if (source !== undefined) {
+  for (const source of variants.flatMap((variant) => variant.source ?? [])) {
     const { before = [], steps = [] } = source.plan;
     const commands = [...before, ...steps].flatMap(({ run }) => run ?? []);
     const text = [...commands, ...Object.values(source.scripts)].join("\n");
     texts.push({ text, directory: dirname(source.planFile) });
   }
 
-  // drill.ts also names the runbooks of its other cases.
-  const corrections = drills.flatMap((other) =>
-    other.expected.kind === "failed" ? drillWithRunbook(other, "corrected") : [],
-  );
-  const runbooks = [...drills, ...corrections].flatMap((other) =>
-    other.runbook === null ? [] : runbookFileOf(entry, other),
-  );
   return findMentionedFiles(texts, { root, rootOnMachines, ignoredFiles: [...runbooks, ...imports.modules.keys()] });
 }
 
@@ -199,23 +194,30 @@ function runbookFilesOf(entry: CatalogueEntry, { drill, source }: Variant): read
   return drill.runbook === null || drill.code?.run !== undefined ? [] : [runbookFileOf(entry, drill)];
 }
 
-/** Lists the imported modules, except the one that defines the runbook's function and those that only it imports. */
-function modulesToDigest({ code }: Drill, { entry, imports }: Scenario): readonly string[] {
-  const isRunbook = (module: string): boolean => code?.run !== undefined && codeOf(module).includes(String(code.run));
-  const modules = new Set([realpathSync(entry.file)]);
+/** The scripts, task files and roles that a script or a playbook calls. */
+function partsOfRunbook(entry: CatalogueEntry, variant: Variant): readonly string[] {
+  const [file] = runbookFilesOf(entry, variant);
+  if (file === undefined || variant.source !== undefined) return [];
 
-  for (const module of modules) {
-    for (const imported of imports.modules.get(module) ?? []) {
-      if (!isRunbook(imported)) modules.add(imported);
-    }
-  }
-  return [...modules].slice(1);
+  const code = loadCode(file, file, variant.drill.code);
+  return [...partsOf(code).keys()].map((name) => join(code.root, name));
 }
 
-/** Returns the module's text as Node runs it, so that the text of each of its functions occurs in it. */
-function codeOf(module: string): string {
-  const text = readFileSync(module, "utf8");
-  return /\.[cm]?ts$/.test(module) ? stripTypeScriptTypes(text) : text;
+/** Leaves out each module that exports nothing but runbook functions, and the modules that only these import. */
+async function findDrillModules(drills: readonly Drill[], entry: CatalogueEntry, imports: Imports): Promise<string[]> {
+  const runbookFunctions = new Set<unknown>(drills.flatMap(({ code }) => code?.run ?? []));
+  const modules = new Set([realpathSync(entry.file)]);
+
+  // The loop also visits the modules that it adds.
+  for (const module of modules) {
+    for (const imported of imports.modules.get(module) ?? []) {
+      // This import fails for JSON, which holds no function.
+      const exported = Object.values((await import(pathToFileURL(imported).href).catch(() => ({}))) as object);
+      const isRunbook = exported.length > 0 && exported.every((value) => runbookFunctions.has(value));
+      if (!isRunbook) modules.add(imported);
+    }
+  }
+  return [...modules];
 }
 
 async function digestsOf(

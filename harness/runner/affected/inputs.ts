@@ -4,6 +4,7 @@ import { execaNode } from "execa";
 import type { DrillDescription } from "../../analysis/compare/index.ts";
 import { runSecrets } from "../../core/index.ts";
 import { scenarioOf, type CatalogueEntry } from "../load/catalogue.ts";
+import type { DrillSummary } from "../load/read-scenarios.ts";
 
 /** Paths are absolute, and need not exist. A directory stands for all that it contains. */
 export interface DrillInputs {
@@ -17,11 +18,19 @@ export interface DrillInputs {
   readonly whyIncomplete?: string | undefined;
 }
 
-/** One case of a drill.ts, or the whole file if that does not load. Its texts are not redacted. */
-export type LoadedDrill = { readonly drillId: string } & (
-  | { readonly inputs: DrillInputs; readonly description: DrillDescription }
-  | { readonly error: string }
-);
+/** What a case of a drill.ts declares and depends on. Its texts are not redacted. */
+export interface DescribedDrill {
+  readonly summary: DrillSummary;
+  readonly inputs: DrillInputs;
+  readonly description: DrillDescription;
+  /** The absolute paths of the runbook, its plan, and the scripts, roles or modules that it calls. */
+  readonly runbookPaths: readonly string[];
+  /** Whether the drill runs a check or a function of the user's, which may read any file that reaches it. */
+  readonly hasUserCode: boolean;
+}
+
+/** One case of a drill.ts, or the whole file if that does not load. */
+export type LoadedDrill = { readonly drillId: string } & (DescribedDrill | { readonly error: string });
 
 /** Which version of a drill.ts to load. */
 export interface LoadRequest {
@@ -68,9 +77,4 @@ export function findCase(drills: readonly LoadedDrill[], id: string): LoadedDril
 export function inputsOf(drill: LoadedDrill | undefined): DrillInputs {
   if (drill !== undefined && "inputs" in drill) return drill.inputs;
   return { paths: [], trackedPaths: [], whyIncomplete: "its files could not all be loaded" };
-}
-
-/** Loads one drill of the working tree. */
-export async function findInputs(entry: CatalogueEntry, cwd: string, runbook?: string): Promise<DrillInputs> {
-  return inputsOf(findCase(await loadCases({ entry, cwd, runbook }), entry.id));
 }

@@ -1,16 +1,13 @@
 /** Finds the files of the repository that decide what a site's installer builds. */
-import { readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { isInside, tryOr } from "../../core/index.ts";
+import { isInside } from "../../core/index.ts";
 import type { Drill } from "../../drill/phases/index.ts";
 import { trackedFileFilter } from "../../runbook/index.ts";
 import { projectFilesIn } from "./digests.ts";
-import { findMentionedFiles } from "./mentioned-files.ts";
+import { findMentionedFiles, textOf } from "./mentioned-files.ts";
 
 /** A path that leads out of a file's folder, such as `../roles` in ansible.cfg. */
 const PATH_TO_SIBLING = /(?:\.\.\/)+[\w@+-][\w@+./-]*/g;
-/** A larger file is data, and names no other file. */
-const MAX_SCANNED_BYTES = 256 * 1024;
 
 /**
  * Lists the tracked files in each installer's directory, its inventory, and the files and directories that these name.
@@ -43,14 +40,10 @@ export function filesOfInstallers({ installers = [], trackedFiles }: Drill, dril
 
   // The loop also visits the files that it adds.
   for (const file of files) {
-    const siblings = readIfSmall(file).match(PATH_TO_SIBLING) ?? [];
+    const siblings = textOf(file).text.match(PATH_TO_SIBLING) ?? [];
     for (const named of siblings.flatMap((path) => filesIn(resolve(dirname(file), path)))) files.add(named);
   }
 
   const texts = installers.map(({ path, text }) => ({ text, directory: dirname(path) }));
   return [...files, ...findMentionedFiles(texts, { root, rootOnMachines: destination, ignoredFiles: [] })];
-}
-
-function readIfSmall(file: string): string {
-  return tryOr(() => (statSync(file).size > MAX_SCANNED_BYTES ? "" : readFileSync(file, "utf8")), "");
 }

@@ -1,7 +1,4 @@
-/**
- * Finds the files that a drill names only in its code or in a shell command, as in `await import("./limits.ts")` or
- * `bash checks/rows.sh`. Nothing reads those while the drill loads.
- */
+/** Finds the files that a drill only names, as in a plan's `run: bash seed.sh`. Nothing reads those while it loads. */
 import { readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isInside, tryOr } from "../../core/index.ts";
@@ -39,10 +36,16 @@ export function findMentionedFiles(texts: readonly MentioningText[], scope: Ment
       if (!stats?.isFile() || found.has(file) || scope.ignoredFiles.includes(file)) continue;
 
       found.add(file);
-      if (stats.size <= MAX_SCANNED_BYTES) queue.push({ text: readFileSync(file, "utf8"), directory: dirname(file) });
+      queue.push(textOf(file));
     }
   }
   return [...found];
+}
+
+/** The text is empty if the file is large or cannot be read. */
+export function textOf(file: string): MentioningText {
+  const text = tryOr(() => (statSync(file).size > MAX_SCANNED_BYTES ? "" : readFileSync(file, "utf8")), "");
+  return { text, directory: dirname(file) };
 }
 
 /** A word that begins with a slash may follow a variable, as in `"$(dirname "$0")/lib.sh"`. */

@@ -2,22 +2,16 @@
  * Records how a drill calls Drillbook's API. A result such as that of `etcd({ auth: true })` keeps its options in
  * closures, so only the call shows them all.
  */
-import { recordedReads } from "./record-reads.ts";
 
 export interface Call {
   readonly name: string;
   readonly args: readonly unknown[];
-  /** The paths that the call has read. */
-  readonly reads: readonly string[];
 }
 
 /** The call that has made each object. Its methods lead to the call too, because a copy keeps them. */
 export const callByResult: Map<unknown, Call> = new Map();
 
-/** The names of the values that come from Drillbook or another package. */
-export const nameByImport: Map<unknown, string> = new Map();
-
-/** The functions anywhere in a result, except those that the user has passed in. */
+/** The API's functions, and those anywhere in a result, except the ones that the user has passed in. */
 export const builtInFunctions: Set<unknown> = new Set();
 
 /** Returns a module's exports, with functions that record their calls. */
@@ -25,16 +19,15 @@ export function recordCalls(api: object): object {
   const entries = Object.entries(api).map(([name, value]: [string, unknown]) => {
     if (typeof value !== "function") return [name, value];
 
-    nameByImport.set(value, name);
     const recordingFunction = new Proxy(value, {
       // `folderOfCaller` skips this function by its name.
       apply: function callAndRecord(original, self, args: unknown[]): unknown {
-        const start = recordedReads.length;
         const result: unknown = Reflect.apply(original, self, args);
-        recordResult(result, { name, args, reads: recordedReads.slice(start) });
+        recordResult(result, { name, args });
         return result;
       },
     });
+    builtInFunctions.add(recordingFunction);
     return [name, recordingFunction];
   });
 

@@ -8,14 +8,14 @@ import { recordCalls } from "./record-calls.ts";
 export interface Imports {
   /** The user's own modules, each with those of them that it imports. The paths are absolute. */
   readonly modules: ReadonlyMap<string, ReadonlySet<string>>;
-  /** The URLs of the packages and Node modules that they import, by specifier. */
-  readonly packages: ReadonlyMap<string, string>;
+  /** The specifiers of the packages and Node modules that they import. */
+  readonly packages: ReadonlySet<string>;
 }
 
-/** Returns the growing maps of what `entryFile` imports, directly or through other modules of the user's. */
+/** Returns the growing lists of what `entryFile` imports, directly or through other modules of the user's. */
 export async function recordImports(entryFile: string): Promise<Imports> {
   const modules = new Map([[realpathSync(entryFile), new Set<string>()]]);
-  const packages = new Map<string, string>();
+  const packages = new Set<string>();
 
   const apiByUrl = new Map<string, { readonly name: string; readonly url: string }>();
   for (const [name, url] of PUBLIC_API_URLS) apiByUrl.set(url, { name, url: await recordingModuleOf(url) });
@@ -30,7 +30,7 @@ export async function recordImports(entryFile: string): Promise<Imports> {
 
       const api = apiByUrl.get(url);
       if (api !== undefined) {
-        packages.set(api.name, api.url);
+        packages.add(api.name);
         return { url: api.url, format: "module" };
       }
 
@@ -39,7 +39,7 @@ export async function recordImports(entryFile: string): Promise<Imports> {
         imported.add(path);
         modules.set(path, modules.get(path) ?? new Set());
       } else {
-        packages.set(specifier, url);
+        packages.add(specifier);
       }
       return resolution;
     },

@@ -30,18 +30,20 @@ export async function selectAffectedDrills(base: string, workingDir: string): Pr
   const root = repositoryRootOf(cwd);
   const state = { root, changed: changedFiles({ base }, root), untracked: untrackedPaths(root) };
 
-  const drills = await readScenarios(listProjectScenarios(cwd));
-  const casesByFile = new Map<string, readonly LoadedDrill[]>();
   const decisions: DrillDecision[] = [];
 
-  for (const drill of drills) {
-    const cases = casesByFile.get(drill.file) ?? (await loadCases({ entry: drill, cwd, roots: [root] }));
-    casesByFile.set(drill.file, cases);
+  for (const entry of listProjectScenarios(cwd)) {
+    const cases = await loadCases({ entry, cwd, roots: [root] });
+    const summaries = cases.flatMap((loaded) => ("summary" in loaded ? loaded.summary : []));
+    // A second import is slow, but tells a mistake in drill.ts from one in its runbook.
+    const drills = summaries.length === cases.length ? summaries : await readScenarios([entry]);
 
-    const loaded = findCase(cases, drill.id);
-    const inputs = inputsOf(loaded);
-    const causes = findCauses(drill.file, inputs, state);
-    decisions.push({ drill, loaded, inputs, causes, reason: describeCauses(causes, inputs) });
+    for (const drill of drills) {
+      const loaded = findCase(cases, drill.id);
+      const inputs = inputsOf(loaded);
+      const causes = findCauses(drill.file, inputs, state);
+      decisions.push({ drill, loaded, inputs, causes, reason: describeCauses(causes, inputs) });
+    }
   }
 
   return decisions;

@@ -52,6 +52,18 @@ test("takes only the packages and the ignored inputs from the working tree", () 
   expect(existsSync(join(target, "b.env"))).toBe(false);
 });
 
+test("links a workspace package to the ref's files, and an installed one to the working tree", () => {
+  const root = createRepository({ ".gitignore": "node_modules\n", "packages/slo/index.js": "old" });
+  writeFilesIn(root, { "packages/slo/index.js": "new", "node_modules/.store/pg/index.js": "installed" });
+  commitChange(root, "ln -s ../packages/slo .store/pg node_modules");
+  const target = writeFiles({});
+
+  checkOut("HEAD~", root, target);
+
+  expect(readFileSync(join(target, "node_modules/slo/index.js"), "utf8")).toBe("old");
+  expect(readFileSync(join(target, "node_modules/pg/index.js"), "utf8")).toBe("installed");
+});
+
 test("writes nothing through a symlink that leaves the checkout", () => {
   const outside = writeFiles({});
   const root = createRepository({ ".gitignore": "*.env\n" }, `ln -s ${outside} ops`);

@@ -1,8 +1,8 @@
 /** Creates a temporary copy of the repository as it is in a git ref. */
-import { cpSync, existsSync, mkdirSync, mkdtempDisposableSync, symlinkSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempDisposableSync, readdirSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, relative, sep } from "node:path";
-import { isInside, realPathOf } from "../../core/index.ts";
+import { isInside, realPathOf, tryOr } from "../../core/index.ts";
 import { isLeftOut } from "../../runbook/index.ts";
 import { untrackedPaths } from "./changes.ts";
 import { git, gitList, treeOf } from "./repository.ts";
@@ -56,8 +56,17 @@ function shareUnversionedFiles(root: string, target: string, inputs: readonly Sh
     create(join(root, path), destination);
   }
 
-  for (const path of untrackedPaths(root)) {
-    if (basename(path) === "node_modules") share(path, symlinkSync);
+  const untracked = untrackedPaths(root);
+
+  // A workspace package is a symlink to tracked files, so each version has its own.
+  function linkPackage(source: string, destination: string): void {
+    const realPath = realPathOf(source) ?? source;
+    const isVersioned = isInside(root, realPath) && !untracked.some((path) => isInside(join(root, path), realPath));
+    symlinkSync(isVersioned ? join(target, relative(root, realPath)) : source, destination);
+  }
+
+  for (const directory of untracked.filter((path) => basename(path) === "node_modules")) {
+    for (const name of packagesIn(join(root, directory))) share(join(directory, name), linkPackage);
   }
 
   // A backup is large, and a killed process must not leave a copy of its data behind.
@@ -70,6 +79,15 @@ function shareUnversionedFiles(root: string, target: string, inputs: readonly Sh
   for (const path of ignoredFilesAmong(paths, root)) {
     share(path, (source, destination) => cpSync(source, destination, { recursive: true, verbatimSymlinks: true }));
   }
+}
+
+/** Lists the entries of a node_modules, with `@scope/name` for the packages of a scope. */
+function packagesIn(directory: string): readonly string[] {
+  const namesIn = (path: string): readonly string[] => tryOr(() => readdirSync(path), []);
+
+  return namesIn(directory).flatMap((name) =>
+    name.startsWith("@") ? namesIn(join(directory, name)).map((scoped) => join(name, scoped)) : name,
+  );
 }
 
 function ignoredFilesAmong(paths: readonly string[], root: string): readonly string[] {

@@ -1,4 +1,4 @@
-import { drillName, selectableMembersOf } from "../../drill/phases/index.ts";
+import { drillName, selectableMembersOf, type Drill } from "../../drill/phases/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { filesOfDrill, programsOfDrill } from "./drill-inputs.ts";
 import { loadScenario, runbookFileOf } from "./load-scenario.ts";
@@ -8,8 +8,12 @@ import { needsOf, runnerPackagesOf } from "./needs.ts";
 /** Imports a drill.ts in this thread, and describes its drills. `readScenarios` also survives one that hangs. */
 export async function summarizeScenario(scenario: CatalogueEntry): Promise<readonly DrillSummary[]> {
   const drills = await loadScenario(scenario);
+  return drills.map((drill) => summarizeDrill(drill, scenario));
+}
 
-  return drills.map((drill): DrillSummary => ({
+/** Describes one of the drills of a drill.ts. */
+export function summarizeDrill(drill: Drill, scenario: CatalogueEntry): DrillSummary {
+  return {
     id: drillName(drill),
     file: scenario.file,
     title: drill.title,
@@ -23,5 +27,5 @@ export async function summarizeScenario(scenario: CatalogueEntry): Promise<reado
     files: filesOfDrill(scenario, drill),
     selectableMembers: selectableMembersOf(drill),
     expected: drill.expected.kind,
-  }));
+  };
 }

@@ -257,13 +257,17 @@ export function prepareVersion(
   const versionCwd = locate(".");
   mkdirSync(versionCwd, { recursive: true });
 
-  // A runbook that is given must pass, even if the drill declares that it fails.
-  const isBuiltIn = isInside(SCENARIOS_DIR, drill.file);
-  const givenRunbook = options.runbook ?? (isBuiltIn || drill.expected === "failed" ? drill.runbook : undefined);
+  const givenRunbook = runbookToPass(drill, options);
   if (givenRunbook === undefined) return { cwd: versionCwd, drill: { id: drill.id, file: requireFile(drill.file) } };
 
   // A runbook can be older than its drill.
-  const hasOwnDrill = !isBuiltIn && existsSync(locate(drill.file));
+  const hasOwnDrill = !isInside(SCENARIOS_DIR, drill.file) && existsSync(locate(drill.file));
   const file = hasOwnDrill ? locate(drill.file) : drill.file;
   return { cwd: versionCwd, drill: { id: drill.id, file }, runbook: requireFile(givenRunbook) };
+}
+
+/** The runbook that a comparison passes to the drill, if any. It must pass, even if the drill declares that it fails. */
+export function runbookToPass(drill: DrillSummary, options: RunOptions): string | undefined {
+  const isBuiltIn = isInside(SCENARIOS_DIR, drill.file);
+  return options.runbook ?? (isBuiltIn || drill.expected === "failed" ? drill.runbook : undefined);
 }
