@@ -73,7 +73,7 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
     .addOption(
       new Option(
         "--ci <system>",
-        "also write a nightly job for your drills; for github, also one for pull requests",
+        "also write a nightly job for your drills; for github and gitlab, also one for pull requests",
       ).choices(["github", "gitlab", "kubernetes"]),
     )
     .option(

@@ -18,9 +18,9 @@ const CI_SYSTEMS = {
     nextStep: "Then run the Drills workflow once from your repository's Actions tab.",
   },
   gitlab: {
-    templateByFile: { ".gitlab/drills.yml": "gitlab.yml" },
+    templateByFile: { ".gitlab/drills.yml": "gitlab.yml", ".gitlab/runbooks.yml": "gitlab-merge-request.yml" },
     maxShards: 200,
-    nextStep: "Then follow the three steps at the top of .gitlab/drills.yml.",
+    nextStep: "Then follow the steps at the top of .gitlab/drills.yml and .gitlab/runbooks.yml.",
   },
   kubernetes: {
     templateByFile: { "drills.cronjob.yml": "kubernetes.yml" },

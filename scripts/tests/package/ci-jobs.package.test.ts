@@ -89,6 +89,22 @@ test("fails a GitHub pull request that breaks a runbook, and names the line", as
   expect(all).not.toContain("uncommitted changes");
 });
 
+test("asks for consent in a GitLab merge request that changes a drill", async (context) => {
+  const { script } = (read(".gitlab/runbooks.yml") as { runbooks: { script: string[] } }).runbooks;
+  const prepare = [
+    `git clone -q file://${project} .`,
+    "export CI_MERGE_REQUEST_DIFF_BASE_SHA=$(git rev-parse HEAD)",
+    `echo '// A comment' >>drills/first/drill.ts; ${COMMIT}`,
+    restoreCache("$XDG_CACHE_HOME/drillbook"),
+  ];
+
+  const { all, exitCode } = await job([...prepare, ...script], {});
+  if (isUndecided(all)) context.skip(all.slice(-1000));
+
+  expect(exitCode, all).toBe(4);
+  expect(all).toContain("| first: file drills/first/drill.ts |");
+});
+
 test("adds a failed GitLab run to the history branch", async (context) => {
   const records = async (): Promise<number> => Number((await shell("git ls-tree -r drill-history 2>&- | wc -l")).all);
   const before = await records();

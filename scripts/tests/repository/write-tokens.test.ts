@@ -61,3 +61,21 @@ test("gives GitLab's token only to a job that installs nothing", () => {
     { script: expect.toSatisfy((lines: string[]) => lines.every((line) => /^(cd|git) /.test(line))) },
   ]);
 });
+
+test("keeps the token for GitLab's merge requests from the job that runs the drills", () => {
+  const jobs = readYaml("harness/cli/init/templates/gitlab-merge-request.yml") as Record<string, object>;
+  const jobsWith = (key: string): readonly string[] => Object.keys(jobs).filter((name) => key in (jobs[name] ?? {}));
+
+  expect(jobsWith("environment")).toEqual([".runbooks-with-token"]);
+  expect(jobsWith("extends")).toEqual(["runbooks-consent", "runbooks-comment"]);
+  expect(jobsWith("script")).toEqual(["runbooks", ".runbooks-with-token"]);
+
+  // An artifact can hold any file, so the script is in the job itself, and imports only from Node.
+  expect(jobs[".runbooks-with-token"]).toMatchObject({
+    inherit: { default: ["tags"] },
+    variables: { GIT_STRATEGY: "none" },
+    script: [
+      expect.stringMatching(/^node --input-type=module <<'END'\nimport .* "node:fs";\n(?![^]*import)[^]*\nEND\n$/),
+    ],
+  });
+});
