@@ -38,8 +38,6 @@ export interface Scene {
   readonly sample: Sample;
   /** The applications that must have a Service. The others may have been forgotten. */
   readonly required: readonly App[];
-  /** Whether a Service may answer by its address alone. Default: false. */
-  readonly ignoresDns?: boolean;
   /** The last known address of each Service, by path. */
   readonly addresses: Map<string, string>;
   /** The shop's objects from before the fault, by path. */
@@ -123,15 +121,7 @@ async function explainFailedScaling(
   return clauses.join(", and ");
 }
 
-async function observeServices({
-  addresses,
-  call,
-  hostOf,
-  ignoresDns,
-  nodes,
-  required,
-  sample,
-}: Scene): Promise<Observation> {
+async function observeServices({ addresses, call, hostOf, nodes, required, sample }: Scene): Promise<Observation> {
   const listed = new Set<string>();
   for (const { metadata, spec } of await list(call, pathOf("services"))) {
     const path = pathOf("services", metadata);
@@ -163,7 +153,6 @@ async function observeServices({
           : `${label} is gone from the API, but still resolves or answers from ${hostOf(node.name)}`;
       }
       if (!hasAnswered) return `${label} does not answer from ${hostOf(node.name)}`;
-      if (ignoresDns === true) return [];
       return resolved === addressOf(app) ? [] : `the name of ${label} does not resolve from ${hostOf(node.name)}`;
     });
   });

@@ -36,7 +36,7 @@ const PAUSE_MS = 500;
 const SHOP_DOWN_AFTER_MS = 3000;
 
 /** What stays the same from one round of observations to the next. */
-interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "firstRenewals" | "ignoresDns" | "sample"> {
+interface Setup extends Pick<Scene, "addresses" | "callOn" | "contents" | "firstRenewals" | "sample"> {
   readonly ctx: ObserverContext;
   readonly first: ClusterNode;
   /** For the requests before the fault, whose time is not measured. */
@@ -150,14 +150,12 @@ async function outliveBackup(setup: Setup): Promise<void> {
   await awaitServing(setup, [sample.shop, sample.later], ["services-routed", "pods-match-api"]);
 }
 
-/** Waits until each node runs its pods and reaches the app again. */
+/** Waits until each node runs its pods and reaches the app by its name again. */
 async function observeAfterReboot(setup: Setup, app: App): Promise<ServiceState> {
-  // If CoreDNS starts before kube-proxy, its first call to the API hangs for 30 s. Only the user's checks need it.
-  const ignoresDns = (setup.ctx.drill.verify ?? []).length === 0;
   let attempt: KubernetesTry = { holds: null, problems: [] };
 
   await setup.ctx.deadline.waitFor(kubernetesWait(setup.ctx, "kubernetes"), async () => {
-    attempt = await tryChecks({ ...setup, ignoresDns }, [app], ["services-routed", "pods-match-api"]);
+    attempt = await tryChecks(setup, [app], ["services-routed", "pods-match-api"]);
     return { isDone: attempt.holds === true, state: attempt.problems };
   });
   return attempt;

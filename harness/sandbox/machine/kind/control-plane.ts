@@ -17,6 +17,7 @@ import type { KindNode } from "./kind.ts";
 import { NodePower, type PowerState } from "./node-power.ts";
 import { kubeletNode } from "./pod-node.ts";
 import { watchPodProcesses } from "./pod-processes.ts";
+import { dropEarlyApiCalls, releaseLeaderLeases } from "./reboot-delays.ts";
 import { watchStaticPods } from "./static-pods.ts";
 import { stopWorkloads } from "./stop-workloads.ts";
 
@@ -98,9 +99,14 @@ export function controlPlane(
     runDocker(engine, ["exec", node.containerId, ...command], timeoutMs);
 
   const reboot = async (services: readonly string[]): Promise<void> => {
-    if (power.isOn) await stopWorkloads(runOnNode);
+    if (power.isOn) {
+      await stopWorkloads(runOnNode);
+      await releaseLeaderLeases(runOnNode);
+    }
+
     await setPower("off", "harness");
     await setPower("on", "harness");
+    await dropEarlyApiCalls(runOnNode);
     if (!services.includes(ETCD_CONTAINER)) return;
 
     const hasStarted = await waitUntil(run, POD_START_TIMEOUT_MS, () => podWatcher.pidOf(name) !== null);

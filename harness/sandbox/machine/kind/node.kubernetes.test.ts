@@ -5,9 +5,12 @@ import { parse } from "yaml";
 import { startKindOrSkip } from "../../../../fixtures/live/kind-cluster.ts";
 import { expectConfined } from "../../../../fixtures/machine/confinement.ts";
 import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { shellQuote } from "../../../core/index.ts";
 import { kind } from "../../../index.ts";
 import { runDocker, RUN_LABEL } from "../index.ts";
 import { CLUSTERS_FILE } from "./load-balancer.ts";
+import { releaseLeaderLeases } from "./reboot-delays.ts";
+import { stopWorkloads, type RunOnNode } from "./stop-workloads.ts";
 
 const secondsNow = (): number => Date.now() / 1000;
 
@@ -85,4 +88,26 @@ test("keeps a node's kernel settings from the host, and turns off the load balan
 
   const everything = await node.run("kubectl get configmaps,daemonsets --all-namespaces --output=yaml");
   expect(everything, "a runbook's new certificate would lack this name").not.toContain("external-load-balancer");
+});
+
+test("releases a node's own leader leases before a reboot, and leaves another node's", async (context) => {
+  await using scratch = scratchRun();
+  await using started = await startKindOrSkip(context, kind({ workers: 0 }), { ...scratch, allowOutside: false });
+  const node = started.cluster.nodes[0] ?? expect.unreachable();
+  const runOnNode: RunOnNode = async (command) => node.run(command.map(shellQuote).join(" "));
+  const holderOf = async (lease: string): Promise<string> =>
+    node.run(`kubectl get lease ${lease} -n kube-system --ignore-not-found -o jsonpath={.spec.holderIdentity}`);
+
+  await expect.poll(async () => holderOf("kube-scheduler"), { timeout: 60_000 }).toContain(node.name);
+  await stopWorkloads(runOnNode);
+
+  // A frozen scheduler cannot notice that it has lost its lease.
+  await node.run("kill -STOP $(pidof kube-scheduler)");
+  const patch = JSON.stringify({ spec: { holderIdentity: `${node.name}1_id` } });
+  await node.run(`kubectl patch lease kube-scheduler -n kube-system --patch '${patch}'`);
+
+  await releaseLeaderLeases(runOnNode);
+
+  expect(await holderOf("kube-controller-manager")).toBe("");
+  expect(await holderOf("kube-scheduler")).toBe(`${node.name}1_id`);
 });

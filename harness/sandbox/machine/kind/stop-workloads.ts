@@ -13,7 +13,8 @@ const COMMAND_TIMEOUT_MS = (MAX_GRACE_SECONDS + REQUEST_TIMEOUT_SECONDS + 30) * 
 
 const CRICTL = ["crictl", `--timeout=${REQUEST_TIMEOUT_SECONDS}s`];
 
-type RunOnNode = (command: readonly string[], timeoutMs?: number) => Promise<string>;
+/** Runs a program as root on a node, and returns its output. */
+export type RunOnNode = (command: readonly string[], timeoutMs?: number) => Promise<string>;
 
 /** The kubelet copies these settings of a pod onto its containers (pkg/kubelet/kuberuntime/labels.go). */
 interface Container {
