@@ -73,6 +73,9 @@ export const SECRET_PATTERNS = [Buffer.from(PASSWORD_START).toString("base64"), 
 
 const RETRY_PAUSE_MS = 500;
 
+/** As process 1, httpd would ignore SIGTERM, and so delay each reboot and each `kubectl drain`. */
+const SERVE = "trap exit TERM; /busybox httpd -f -p 8080 -h /www & wait $!";
+
 /** The resources outside the core group. */
 const API_GROUPS: Readonly<Record<string, string>> = {
   deployments: "apis/apps",
@@ -195,7 +198,7 @@ export async function create(call: ApiCall, app: App, replicas: number | null, s
   const container = {
     name,
     image: settings.image,
-    command: ["/busybox", "httpd", "-f", "-p", "8080", "-h", "/www"],
+    command: ["/busybox", "sh", "-c", SERVE],
     envFrom: [{ secretRef: { name } }],
     volumeMounts: [
       { name: "busybox", mountPath: "/busybox" },
@@ -208,7 +211,6 @@ export async function create(call: ApiCall, app: App, replicas: number | null, s
       { name: "busybox", hostPath: { path: "/bin/busybox" } },
       { name: "www", configMap: { name } },
     ],
-    // As process 1, httpd ignores SIGTERM.
     terminationGracePeriodSeconds: 1,
     tolerations:
       replicas === null || settings.runsOnControlPlane ? [{ key: "node-role.kubernetes.io/control-plane" }] : [],
