@@ -9,11 +9,18 @@ import {
 } from "../../../analysis/changes/index.ts";
 import { shellQuote, waitUntil } from "../../../core/index.ts";
 import type { UnitState } from "../../../ledger/index.ts";
+import { hasFeature } from "../../../sandbox/cluster/index.ts";
 import type { ClusterNode } from "../../../sandbox/store/index.ts";
 import { currentMembers, withWorkers, type ObserverContext } from "../context.ts";
 import type { Observer } from "../observer.ts";
 import { followMachineStates } from "./machine-states.ts";
 import { readUnits, UNIT_WAIT } from "./services.ts";
+
+/** The units of a machine just after the last reboot. */
+interface EarlyPoll {
+  readonly atMs: number;
+  readonly units: readonly UnitState[];
+}
 
 export function watchUnitsAfterBoot(ctx: ObserverContext): Observer {
   const { cluster, ledger, run } = ctx;
@@ -21,9 +28,27 @@ export function watchUnitsAfterBoot(ctx: ObserverContext): Observer {
   const states = subscriptions.use(followMachineStates(ledger));
 
   const rebootedNodes = new Set<string | null>();
+  const listRebooted = (): readonly ClusterNode[] =>
+    withWorkers(cluster).nodes.filter(({ name }) => rebootedNodes.has(name));
+  const earlyPolls = new Map<string, Promise<EarlyPoll | undefined>>();
+
+  // A kubelet that starts before containerd crashes once, and then needs a hold. That can run while the pods return.
+  const pollEarly = (): void => {
+    if (!hasFeature(ctx.drill.platform, "kubeadm")) return;
+
+    for (const node of listRebooted()) {
+      const poll = readUnits(node, unitsDueAtBoot(states.of(node.name)))
+        .then((units) => ({ atMs: run.clock.nowMs(), units }))
+        // The hold then begins at the next poll.
+        .catch(() => undefined);
+      earlyPolls.set(node.name, poll);
+    }
+  };
+
   subscriptions.use(
     ledger.subscribe((entry) => {
       if (entry.kind === "restart" && entry.event === "restarted" && entry.isReboot) rebootedNodes.add(entry.node);
+      if (entry.kind === "restart" && entry.event === "all-restarted") pollEarly();
     }),
   );
 
@@ -35,7 +60,7 @@ export function watchUnitsAfterBoot(ctx: ObserverContext): Observer {
     const names = [...unitsDueAtBoot(states.of(node.name)), ...startedByHand];
     if (names.length === 0) return;
 
-    const units = await awaitSettled(ctx, node, names);
+    const units = await awaitSettled(ctx, node, names, await earlyPolls.get(node.name));
     const retried = await startAgain(ctx, node, unitsToStartAgain(units));
     const reading = { node: node.name, units, retried, ...(startedByHand.length > 0 && { startedByHand }) };
     ledger.record({ kind: "units-after-boot", atMs: run.clock.nowMs(), ...reading });
@@ -43,9 +68,8 @@ export function watchUnitsAfterBoot(ctx: ObserverContext): Observer {
 
   return {
     afterRestart: async () => {
-      const nodes = withWorkers(cluster).nodes.filter(({ name }) => rebootedNodes.has(name));
       const members = await currentMembers(ctx);
-      await Promise.all(nodes.map(async (node) => record(node, members)));
+      await Promise.all(listRebooted().map(async (node) => record(node, members)));
     },
     [Symbol.asyncDispose]: async () => subscriptions.dispose(),
   };
@@ -56,11 +80,18 @@ async function awaitSettled(
   { deadline, run, spec }: ObserverContext,
   node: ClusterNode,
   names: readonly string[],
+  earlyPoll: EarlyPoll = { atMs: 0, units: [] },
 ): Promise<readonly UnitState[]> {
   let firstPoll: readonly UnitState[] | undefined;
   const settled = new Map<string, UnitState>();
   const latest = new Map<string, UnitState>();
   const upSinceMs = new Map<string, number>();
+
+  // As without an early poll, a unit that has crashed must outlast the cluster's hold and then its own.
+  for (const unit of earlyPoll.units.filter(({ name }) => names.includes(name))) {
+    latest.set(unit.name, unit);
+    upSinceMs.set(unit.name, earlyPoll.atMs + spec.holdForMs);
+  }
 
   const haveSettled = async (): Promise<boolean> => {
     const units = await readUnits(node, names);
