@@ -28,6 +28,10 @@ export class ObserverGroup implements Required<Omit<Observer, "service">> {
     };
   }
 
+  async beforeBackup(): Promise<void> {
+    for (const observer of this.#observers) await observer.beforeBackup?.();
+  }
+
   async afterBackup(): Promise<void> {
     for (const observer of this.#observers) await observer.afterBackup?.();
   }

@@ -7,6 +7,8 @@ import type { SettableWait } from "./deadline/deadline.ts";
  * A run may end after any of them, and then disposes the observer. An error breaks the run.
  */
 export interface Observer extends Partial<AsyncDisposable> {
+  /** The clients have started. The steps before the fault follow, or else the warm-up. */
+  beforeBackup?(): Promise<void> | void;
   /** The steps before the fault have succeeded. Not called if there are none. */
   afterBackup?(): Promise<void> | void;
   /** The place for slow work: the drill waits for a steady cluster meanwhile. */

@@ -5,7 +5,7 @@ import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import { withWorkers } from "../observe/context.ts";
 import { recordInspection } from "../observe/data/inspection.ts";
 import { executeRunbook, stepsOf, type Runbook } from "../../runbook/index.ts";
-import type { RoleBinding } from "../../sandbox/store/index.ts";
+import { settleAllOrThrow, type RoleBinding } from "../../sandbox/store/index.ts";
 import type { BackupSearch } from "./backups.ts";
 import {
   assertSteadyBeforeFault,
@@ -24,13 +24,14 @@ import { enterPhase, stepRecorderOf, type PhaseContext, type RunningDrill } from
 export async function prepare(ctx: RunningDrill, backups: BackupSearch): Promise<readonly RoleBinding[] | null> {
   const { cluster, observers, run, runbook } = ctx;
   if (runbook === null || !hasPreparation(runbook)) {
+    await observers.beforeBackup();
     // Do not throw if the cluster never becomes steady: the verdict reports that.
     await warmUp(ctx);
     return [];
   }
 
   // Steps are assigned to nodes next. Wait until all members respond, or a slow one would look like a spare machine.
-  await assertSteadyBeforeFault(ctx, writingTimeMs(ctx));
+  await settleAllOrThrow([assertSteadyBeforeFault(ctx, writingTimeMs(ctx)), observers.beforeBackup()]);
 
   enterPhase(ctx, "preparation");
   const bindings = await bindPreparationRoles(ctx);

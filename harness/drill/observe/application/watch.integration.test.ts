@@ -126,6 +126,7 @@ describe("the observer", () => {
       { ledger: memoryLedger(), run, spec, deadline: expiredDeadline(run), timeoutMs: TIMEOUT_MS },
       process,
     );
+    await observer.beforeBackup?.();
 
     await expect(observer.beforeFault?.()).rejects.toThrow(/readAll did not return \d\d+ acknowledged writes/);
   });
@@ -176,13 +177,13 @@ describe("the observer", () => {
     const { process, run } = setUp(folder, `throw new Error("timed out")`);
     const pods = { describe: vi.fn(), replaceAll: vi.fn(), listIngressPolicies: async () => ["orders/deny-all"] };
 
-    const watching = watchProcess(
+    await using observer = await watchProcess(
       { ledger: memoryLedger(), run, spec, deadline: expiredDeadline(run), timeoutMs: 1000 },
       process,
       { pods },
     );
 
-    await expect(watching).rejects.toThrow("The NetworkPolicy orders/deny-all may block");
+    await expect(observer.beforeBackup?.()).rejects.toThrow("The NetworkPolicy orders/deny-all may block");
   });
 
   test("refuses a workload that does not exist", async ({ folder }) => {
@@ -202,6 +203,7 @@ describe("the observer", () => {
     const ctx = { ledger: memoryLedger(), run, spec, deadline: expiredDeadline(run), timeoutMs: TIMEOUT_MS };
     const pods = { describe: async () => [], listIngressPolicies: async () => [], replaceAll };
     await using observer = await watchProcess(ctx, process, { pods });
+    await observer.beforeBackup?.();
     await observer.beforeFault?.();
     await observer.afterRecovery?.();
 
@@ -229,6 +231,7 @@ describe("the observer", () => {
       { ledger, run, spec, deadline: expiredDeadline(run), timeoutMs: TIMEOUT_MS },
       process,
     );
+    await observer.beforeBackup?.();
     await observer.beforeFault?.();
     await observer.afterRecovery?.();
 
@@ -253,6 +256,7 @@ describe("the observer", () => {
       { ledger, run, spec, deadline: expiredDeadline(run), timeoutMs: TIMEOUT_MS },
       process,
     );
+    await observer.beforeBackup?.();
     await observer.beforeFault?.();
 
     const allIds = Array.from({ length: 2000 }, (_, number) => `${1e9 + number}\n`).join("");

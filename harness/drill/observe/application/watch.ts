@@ -95,7 +95,6 @@ export async function watchProcess(
   if (error !== null) throw notWorkingError(`readAll fails (${error})`, await describePolicies(pods));
 
   traffic.use(client.keepWriting());
-  await awaitFirstWrites(ctx, client, pods);
 
   // A new pod may load its data for as long as the application took to come back after the reboot.
   let loadWithinMs = READ_WITHIN_MS;
@@ -127,6 +126,7 @@ export async function watchProcess(
 
   const resources = cleanup.move();
   return {
+    beforeBackup: async () => awaitFirstWrites(ctx, client, pods),
     beforeFault: async () => {
       await assertAllWritesShow(ctx, client);
       await recordPods("before");
