@@ -5,9 +5,9 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
-import { benchApplicationStart } from "./bench/application-start.ts";
 import { benchInspect } from "./bench/inspecting.ts";
 import { benchJudging } from "./bench/judging.ts";
+import { benchKindApplication } from "./bench/kind-application.ts";
 import { benchKind, ONE_CONTROL_PLANE, THREE_CONTROL_PLANES } from "./bench/kind.ts";
 import { benchAppend, benchK6 } from "./bench/puts.ts";
 import { benchRecovery } from "./bench/recovering.ts";
@@ -31,7 +31,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   tracing: benchTracing,
   inspect: benchInspect,
   kind: async (folder, rounds) => benchKind(ONE_CONTROL_PLANE, folder, rounds),
-  "kind-application": async (folder, rounds) => benchApplicationStart(options.baseline, folder, rounds),
+  "kind-application": withBaseline(benchKindApplication),
   "kind-three": async (folder, rounds) => benchKind(THREE_CONTROL_PLANES, folder, rounds),
 };
 
