@@ -75,7 +75,12 @@ export function excerpt(text: string): string {
 
 /** Whether a text has the quote, whatever their markup, case and line breaks. */
 export function hasQuote(text: string, quote: string): boolean {
-  return stripMarkup(text).toLowerCase().includes(stripMarkup(quote).toLowerCase());
+  return comparableTextOf(text).includes(comparableTextOf(quote));
+}
+
+/** The form in which a text and a quote are compared. */
+export function comparableTextOf(text: string): string {
+  return stripMarkup(text).toLowerCase();
 }
 
 /** The nearest heading above the block. A tab's title is none. */

@@ -16,10 +16,15 @@ export function* checkEffects(
   plannedCommands: readonly PlannedCommand[],
   source: RunbookSource,
 ): Iterable<Question> {
+  const commandsByEntry = Map.groupBy(plannedCommands, ({ path }) => path);
+  const entriesByBlock = Map.groupBy(entries, ({ block }) => block);
+  const running = plannedCommands.filter(({ how }) => how !== "skipped");
+  const runningByList = Map.groupBy(running, ({ path }) => path[0]);
+
   for (const located of entries) {
     const { block, entry, parts, path } = located;
-    const commands = plannedCommands.filter((planned) => planned.path === path);
-    const firstRunning = plannedCommands.find((planned) => planned.how !== "skipped" && planned.path[0] === path[0]);
+    const commands = commandsByEntry.get(path) ?? [];
+    const firstRunning = runningByList.get(path[0])?.[0];
     const lastCommand = commands.findLast((planned) => planned.entry.text === undefined);
     const situation = { isFirst: firstRunning?.path === path, endsSkipped: lastCommand?.how === "skipped" };
 
@@ -27,7 +32,7 @@ export function* checkEffects(
     for (const part of parts) yield* checkFields(part, { isPart: true }, source);
     if (entry.block !== undefined && entry.skip === undefined) yield* checkWith(located, commands, source);
 
-    const hasOtherEntry = entries.some((other) => other !== located && other.block === block);
+    const hasOtherEntry = entriesByBlock.get(block)?.length !== 1;
     const skipsBlock = entry.block !== undefined && entry.skip !== undefined && entry.if === undefined;
     if (block !== undefined && skipsBlock && hasOtherEntry) {
       yield askAboutEntry(path, "another entry selects the same block", source);

@@ -10,9 +10,11 @@ import { ask, locationIn, type Question } from "./question.ts";
  */
 export function checkOrder(entries: readonly PlacedEntry[], source: RunbookSource): readonly Question[] {
   const running = entries.filter(({ entry }) => entry.skip === undefined);
-  const inOrder = longestOrderedSequence(running.filter(({ entry }) => entry.reason === undefined));
+  const inOrder = new Set(longestOrderedSequence(running.filter(({ entry }) => entry.reason === undefined)));
 
   return running.flatMap((placed, index) => {
+    if (inOrder.has(placed)) return [];
+
     const { block, entry, path } = placed;
     const earlier = running.slice(0, index).filter((other) => compare(other, placed) > 0);
     const later = running.slice(index + 1).filter((other) => compare(other, placed) < 0);
@@ -23,8 +25,8 @@ export function checkOrder(entries: readonly PlacedEntry[], source: RunbookSourc
       return isNeedless ? ask("needless-reason", locationIn(source, [...path, "reason"])) : [];
     }
 
-    const other = [...earlier, ...later].find((candidate) => inOrder.includes(candidate));
-    if (other === undefined || inOrder.includes(placed)) return [];
+    const other = [...earlier, ...later].find((candidate) => inOrder.has(candidate));
+    if (other === undefined) return [];
 
     const quote = entry.block ?? entry.text ?? "";
     const entryLine = source.lineOf(other.path);
@@ -54,25 +56,33 @@ function offsetOf({ block, entry }: PlacedEntry): number {
   return stripMarkup(block.text).toLowerCase().indexOf(stripMarkup(entry.text).toLowerCase());
 }
 
+/** Entries that are in the runbook's order, as a linked list. */
 interface Sequence {
-  readonly entries: readonly PlacedEntry[];
+  readonly first: PlacedEntry;
+  readonly rest: Sequence | undefined;
+  readonly length: number;
   /** Counts each block once, so that a second run is blamed before a first one. */
   readonly blockCount: number;
 }
 
 /** The most entries that are in the runbook's order. If there is a choice, it keeps the earlier ones. */
-function longestOrderedSequence(entries: readonly PlacedEntry[]): readonly PlacedEntry[] {
-  const sequences: Sequence[] = [];
+function* longestOrderedSequence(entries: readonly PlacedEntry[]): Iterable<PlacedEntry> {
+  const runsByBlock = Map.groupBy(entries, ({ block }) => block);
+  // The best is last. In a plan that is mostly in order, both searches below end at once.
+  const ranked: Sequence[] = [];
 
   for (const first of entries.toReversed()) {
-    const rest = longest(sequences.filter(({ entries: [next = first] }) => compare(first, next) <= 0));
-    const isFirstRun = entries.find(({ block }) => block === first.block) === first;
-    sequences.unshift({ entries: [first, ...rest.entries], blockCount: rest.blockCount + Number(isFirstRun) });
+    const rest = ranked.findLast((next) => compare(first, next.first) <= 0);
+    const { blockCount = 0, length = 0 } = rest ?? {};
+    const isFirstRun = runsByBlock.get(first.block)?.[0] === first;
+    const sequence = { first, rest, length: length + 1, blockCount: blockCount + Number(isFirstRun) };
+
+    ranked.splice(ranked.findLastIndex((other) => !isLonger(other, sequence)) + 1, 0, sequence);
   }
-  return longest(sequences).entries;
+
+  for (let sequence = ranked.at(-1); sequence !== undefined; sequence = sequence.rest) yield sequence.first;
 }
 
-function longest(sequences: readonly Sequence[]): Sequence {
-  const [best] = sequences.toSorted((a, b) => b.blockCount - a.blockCount || b.entries.length - a.entries.length);
-  return best ?? { entries: [], blockCount: 0 };
+function isLonger(a: Sequence, b: Sequence): boolean {
+  return a.blockCount === b.blockCount ? a.length > b.length : a.blockCount > b.blockCount;
 }

@@ -3,6 +3,7 @@ import { hasQuote, type Block } from "../markdown/blocks.ts";
 import { findBlocks } from "./align.ts";
 import type { Entry, PlanPath, RunbookSource } from "./plan-file.ts";
 import { ask, locationIn, type Question } from "./question.ts";
+import { quoteSearchIn } from "./quote-index.ts";
 
 /** An entry with its path in the plan. */
 export interface LocatedEntry {
@@ -28,15 +29,15 @@ export function locateEntries(context: Context): readonly LocatedEntry[] {
   const { blocks, questions, source } = context;
   const all = [...entriesOf("before", context), ...entriesOf("steps", context)];
   const blockByEntry = pairWithBlocks(all, context);
+  const hasProseSteps = all.some(({ entry }) => entry.text !== undefined);
+  const paragraphsWith = quoteSearchIn(hasProseSteps ? blocks.filter(({ kind }) => kind === "text") : []);
   const entries: LocatedEntry[] = [];
 
   for (const located of all) {
     const { command, text } = located.entry;
     const parent = entries.at(-1);
     const canBePart = parent !== undefined && parent.path[0] === located.path[0] && runsItsCommands(parent.entry);
-    const paragraphs = blocks.filter(
-      (block) => block.kind === "text" && text !== undefined && hasQuote(block.text, text),
-    );
+    const paragraphs = text === undefined ? [] : paragraphsWith(text);
     const isComment = text !== undefined && parent?.block?.comments.some((comment) => hasQuote(comment.text, text));
 
     if (canBePart && (command !== undefined || (isComment && paragraphs.length === 0))) {

@@ -74,9 +74,11 @@ function withWorkingDirectory(planned: PlannedCommand, { plan }: RunbookSource):
 
 /** Asks about each block that has no entry, or that would run without a closing fence. */
 function checkBlocks(entries: readonly PlacedEntry[], { blocks, questions, source }: Context): void {
+  const entriesByBlock = Map.groupBy(entries, ({ block }) => block);
+
   for (const block of blocks.filter(({ kind }) => kind === "code")) {
     const { line, text, unclosedAt } = block;
-    const ownEntries = entries.filter((placed) => placed.block === block);
+    const ownEntries = entriesByBlock.get(block) ?? [];
     const runsAsWritten = ownEntries.some(({ entry }) => entry.run === undefined && entry.skip === undefined);
 
     if (unclosedAt !== undefined && runsAsWritten) questions.push(ask("unclosed-fence", locationIn(source, line)));

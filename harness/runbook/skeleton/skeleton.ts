@@ -6,6 +6,7 @@ import { groupBySection, isInSection, sectionsOf, type Section } from "../markdo
 import { parsePlan, UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "../plan/plan-file.ts";
 import { buildPlan } from "../plan/plan.ts";
 import { unskippedBlocks } from "../plan/skipped-text.ts";
+import { quoteSearchIn } from "../plan/quote-index.ts";
 import type { Question } from "../plan/question.ts";
 import { resolvePlan } from "../plan/resolve.ts";
 import type { RunEnv } from "../plan/values.ts";
@@ -94,6 +95,7 @@ function addAllEntries(document: Document, source: RunbookSource, options: Skele
   const { backup, onlyMachine = UNANSWERED, sections } = options;
   const blocks = unskippedBlocks(source);
   const codeBlocks = blocks.filter(isCode);
+  const blocksWith = quoteSearchIn(codeBlocks);
 
   const backupBlock = backupBlockOf(blocks, options);
   const backupSection = backupBlock && sections && sectionAround(backupBlock, sections, blocks);
@@ -107,7 +109,7 @@ function addAllEntries(document: Document, source: RunbookSource, options: Skele
 
     // For any other block, the `?` also asks whether it runs at all. Tabs are usually alternatives.
     const isStep = isChosen && block.commands.length > 0 && block.tab === null;
-    const entry: Entry = { block: quoteOf(block, codeBlocks), on: isStep ? onlyMachine : UNANSWERED };
+    const entry: Entry = { block: quoteOf(block, blocksWith), on: isStep ? onlyMachine : UNANSWERED };
     if (isBackup) entry.backup = true;
 
     append(document, isBeforeFault ? "before" : "steps", entry, commentOn(block, blocks));
@@ -127,6 +129,7 @@ function sectionAround(block: Block, chosen: readonly Section[], blocks: readonl
 function addMissingEntries(document: Document, source: RunbookSource): readonly Block[] {
   const blocks = unskippedBlocks(source);
   const codeBlocks = blocks.filter(isCode);
+  const blocksWith = quoteSearchIn(codeBlocks);
   const { plannedCommands, questions } = buildPlan(source);
 
   // A block that follows the backup in a section of its own belongs to the recovery.
@@ -146,18 +149,18 @@ function addMissingEntries(document: Document, source: RunbookSource): readonly 
   // From the end, so that the paths of the other entries stay valid.
   const inPlanOrder = missing.toSorted((a, b) => Number(a.after[1] ?? -1) - Number(b.after[1] ?? -1));
   for (const { after, block } of inPlanOrder.toReversed()) {
-    insert(document, after, { block: quoteOf(block, codeBlocks), on: UNANSWERED }, commentOn(block, blocks));
+    insert(document, after, { block: quoteOf(block, blocksWith), on: UNANSWERED }, commentOn(block, blocks));
   }
   return missing.map(({ block }) => block);
 }
 
 /** The first words of one of the block's commands. If possible, no other block has them. */
-function quoteOf(block: Block, codeBlocks: readonly Block[]): string {
+function quoteOf(block: Block, blocksWith: (quote: string) => readonly Block[]): string {
   const texts = block.commands.length === 0 ? [block.text] : block.commands.map(({ text }) => text);
   const quotes = texts.flatMap((text) => [firstWordsOf(text, 4), firstWordsOf(text, 8)]);
   const candidates = quotes.filter((quote) => quote !== "" && hasQuote(block.text, quote));
 
-  const isUnique = (quote: string): boolean => codeBlocks.filter(({ text }) => hasQuote(text, quote)).length === 1;
+  const isUnique = (quote: string): boolean => blocksWith(quote).length === 1;
   return candidates.find(isUnique) ?? candidates[0] ?? (firstWordsOf(block.text, 4) || "(empty)");
 }
 
