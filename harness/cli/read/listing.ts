@@ -61,6 +61,7 @@ interface Context {
   readonly source: RunbookSource;
   readonly env: RunEnv | null;
   readonly blocks: readonly Block[];
+  readonly blockIndexByLine: ReadonlyMap<number | undefined, number>;
   /** The lines from which the next machine may begin early. */
   readonly earlyStarts: readonly number[];
 }
@@ -73,7 +74,9 @@ export function planListing(
   env: RunEnv | null,
 ): readonly string[] {
   const blocks = blocksOf(source.text, source.file);
-  const context = { source, env, blocks, earlyStarts: env === null ? [] : earlyStartLinesOf(plan, env) };
+  const blockIndexByLine = new Map(blocks.map(({ line }, index) => [line, index]));
+  const earlyStarts = env === null ? [] : earlyStartLinesOf(plan, env);
+  const context = { source, env, blocks, blockIndexByLine, earlyStarts };
   const titles = {
     preparation:
       drill?.earlierBackup === true ? "Before the fault (runs twice, to leave an earlier backup)" : "Before the fault",
@@ -91,7 +94,7 @@ export function planListing(
 }
 
 function formatBlock(plannedCommands: readonly PlannedCommand[], context: Context): readonly string[] {
-  const block = context.blocks.find(({ line }) => line === plannedCommands[0]?.block);
+  const block = context.blocks[context.blockIndexByLine.get(plannedCommands[0]?.block) ?? -1];
   const lines = [...introductionOf(block, context)];
 
   const reason = plannedCommands[0]?.entry.reason;
@@ -118,11 +121,13 @@ function formatBlock(plannedCommands: readonly PlannedCommand[], context: Contex
 }
 
 /** The paragraph or heading before a block. A paragraph that is a step introduces itself. */
-function introductionOf(block: Block | undefined, { blocks }: Context): readonly string[] {
+function introductionOf(block: Block | undefined, { blockIndexByLine, blocks }: Context): readonly string[] {
   if (block === undefined) return ["  From the plan:"];
 
-  const introduction =
-    block.kind === "text" ? block : blocks.findLast(({ line, text }) => line < block.line && !/^[|<]/.test(text));
+  let index = (blockIndexByLine.get(block.line) ?? 0) - 1;
+  while (/^[|<]/.test(blocks[index]?.text ?? "")) index--;
+
+  const introduction = block.kind === "text" ? block : blocks[index];
   return introduction === undefined || introduction.kind === "code" ? [] : [`  ${stripMarkup(introduction.text)}`];
 }
 

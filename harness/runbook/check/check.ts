@@ -15,7 +15,7 @@ export function checkSnippet(
 ): readonly CommandDiagnostic[] {
   const { env } = surroundings;
   const snippets = [...earlier, snippet];
-  const context = env && { ...surroundings, env, snippet, snippets, calls: snippets.flatMap(({ calls }) => calls) };
+  const context = env && { ...surroundings, env, snippet, snippets };
 
   return snippet.calls.flatMap((call) => {
     const hits = [...checkTerminal(call, surroundings), ...(context === null ? [] : checkAgainstDrill(call, context))];

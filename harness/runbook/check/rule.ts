@@ -1,5 +1,4 @@
 /** What each form of runbook gives the checker, and what the checker gives each rule. */
-import type { ProgramCall } from "../commands/list-calls.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import type { RunEnv } from "../plan/values.ts";
 import type { CommandDiagnostic } from "./rule-names.ts";
@@ -22,8 +21,6 @@ export interface RuleContext extends Surroundings {
   readonly snippet: Snippet;
   /** The earlier snippets, and this one. They may provide what the machines lack. */
   readonly snippets: readonly Snippet[];
-  /** The calls of `snippets`. */
-  readonly calls: readonly ProgramCall[];
 }
 
 /** The diagnostics of a rule, to which the checker adds the call's source location. */

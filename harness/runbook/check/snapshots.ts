@@ -6,7 +6,7 @@ import type { RuleContext, Hits } from "./rule.ts";
 
 /** Both are questions in any branch: a drill that lacks its backup would blame the runbook. */
 export function* checkSnapshots(call: ProgramCall, context: RuleContext): Hits {
-  const { calls, hasSnapshot, snippet } = context;
+  const { hasSnapshot, snippet, snippets } = context;
   if (snippet.part !== "recovery") return;
 
   if (savesDestroyedCluster(call, context)) {
@@ -15,6 +15,8 @@ export function* checkSnapshots(call: ProgramCall, context: RuleContext): Hits {
   }
 
   if (hasSnapshot || !usesSnapshot("restore", call.text)) return;
+
+  const calls = snippets.flatMap((other) => other.calls);
   if (!calls.some(({ data, text }) => copiesData(text) || copiesData(data))) {
     yield { rule: "unsaved-snapshot", severity: "question", message: "No step saves this snapshot." };
   }

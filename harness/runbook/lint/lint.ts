@@ -143,7 +143,7 @@ function findFencesShownAsText({ isPlainText, lines, blocks }: LintInput): reado
 
     // For CommonMark, `a.` starts no item.
     const itemText = items.findLast((text) => /^[^a-z]/.test(text));
-    const item = blocks.slice(0, index).findLast(({ text }) => text === itemText);
+    const item = itemText === undefined ? undefined : blocks.slice(0, index).findLast(({ text }) => text === itemText);
     const margin = item === undefined ? 0 : indentOf(item.line) + item.text.search(/(?<= )\S/);
     return indentOf(line) >= margin + 4 ? [{ line, message }] : [];
   });

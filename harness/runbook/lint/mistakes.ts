@@ -14,39 +14,42 @@ export function noteMistakes(
   plannedCommands: readonly PlannedCommand[],
   drill: DrillFacts | undefined,
 ): readonly Diagnostic[] {
-  const commands = blocks.flatMap((codeBlock) =>
+  const plannedByBlock = Map.groupBy(plannedCommands, ({ block }) => block);
+  const commands = blocks.flatMap((codeBlock, blockIndex) =>
     codeBlock.commands.flatMap(unfold).map((command) => ({
       ...command,
       codeBlock,
+      blockIndex,
       headings: codeBlock.headings,
-      part: plannedCommands.find(({ block, how }) => block === codeBlock.line && how !== "skipped")?.part,
+      part: plannedByBlock.get(codeBlock.line)?.find(({ how }) => how !== "skipped")?.part,
       savesSnapshot: usesSnapshot("save", command.text),
       restoresSnapshot: usesSnapshot("restore", command.text),
       hasUnknownEffects: runsUnknownProgram(command),
     })),
   );
 
-  return commands.flatMap(({ comment, line, codeBlock, ...own }, index) => {
+  const script = joinTexts(commands);
+  const page = joinTexts(blocks);
+
+  return commands.flatMap(({ blockIndex, comment, line, codeBlock, ...own }, index) => {
     if (hasUnknownRestoreArguments(own.text)) return [];
 
     const later = commands.slice(index + 1);
     const earlier = commands.slice(0, index);
-    const textAbove = blocks[blocks.indexOf(codeBlock) - 1]?.text ?? "";
+    const textAbove = blocks[blockIndex - 1]?.text ?? "";
     const leadIns = [...codeBlock.items, textAbove, comment, ...codeBlock.headings];
-    const plannedMachines = unique(
-      plannedCommands.flatMap(({ block, on }) => (block === codeBlock.line ? (on ?? []) : [])),
-    );
+    const plannedMachines = unique(plannedByBlock.get(codeBlock.line)?.flatMap(({ on }) => on ?? []) ?? []);
 
     const command: WrittenCommand = {
       ...own,
       drill,
       earlier,
       later,
-      before: textOf(earlier),
-      after: textOf(later),
+      before: script.before(index),
+      after: script.after(index),
       leadIn: leadIns.join(" "),
       machines: plannedMachines.join(", "),
-      laterText: textOf(blocks.filter((other) => other.line > codeBlock.line)),
+      laterText: page.after(blockIndex),
     };
 
     return MISTAKES.flatMap((mistake): Diagnostic[] => {
@@ -69,6 +72,20 @@ function unfold(command: Command): readonly Command[] {
   return lines.length > 1 ? lines.map((line) => ({ ...command, ...line })) : [command];
 }
 
-function textOf(parts: readonly { readonly text: string }[]): string {
-  return parts.map(({ text }) => text).join("\n");
+/** The texts of the parts before or after the one at an index, each on its own line. */
+interface JoinedTexts {
+  readonly before: (index: number) => string;
+  readonly after: (index: number) => string;
+}
+
+/** Joins the parts only once. A slice of a string copies nothing, so a long runbook stays quick. */
+function joinTexts(parts: readonly { readonly text: string }[]): JoinedTexts {
+  const whole = parts.map(({ text }) => text).join("\n");
+  const starts = [0];
+  for (const { text } of parts) starts.push((starts.at(-1) ?? 0) + text.length + 1);
+
+  return {
+    before: (index) => whole.slice(0, Math.max((starts[index] ?? 0) - 1, 0)),
+    after: (index) => whole.slice(starts[index + 1]),
+  };
 }

@@ -28,12 +28,14 @@ export function changedStepsOf(
   const { added, afterRemoval, hasRemovals } = compare(blocks, plannedCommands, reviewed);
 
   // What was removed above a heading belonged to the previous section.
-  const isHeading = ({ line }: Block): boolean => sections.some((section) => section.line === line);
+  const headingLines = new Set(sections.map(({ line }) => line));
   const hasChanged = (block: Block): boolean =>
-    (added.has(block) && !isNavigationOrImage(block)) || (afterRemoval.has(block) && !isHeading(block));
+    (added.has(block) && !isNavigationOrImage(block)) || (afterRemoval.has(block) && !headingLines.has(block.line));
+
+  const commandsByBlock = Map.groupBy(plannedCommands, ({ block }) => block);
 
   return blocks.flatMap((block) => {
-    const entries = entriesOf(block, plannedCommands, source);
+    const entries = entriesOf(commandsByBlock.get(block.line) ?? [], source);
     // The user has written a new block's entry for the text as it is now.
     const isNew = added.has(block) && !hasRemovals;
     if (entries.length === 0 || isNew) return [];
@@ -79,12 +81,8 @@ function compare(
 }
 
 /** The entries of the block and its commands that name a machine. */
-function entriesOf(
-  block: Block,
-  plannedCommands: readonly PlannedCommand[],
-  { plan }: RunbookSource,
-): ChangedStep["entries"] {
-  const running = plannedCommands.filter((planned) => planned.block === block.line && planned.how !== "skipped");
+function entriesOf(ofBlock: readonly PlannedCommand[], { plan }: RunbookSource): ChangedStep["entries"] {
+  const running = ofBlock.filter(({ how }) => how !== "skipped");
   const paths = running.flatMap(({ commandPath, path }) => (commandPath === undefined ? [path] : [path, commandPath]));
   const distinctPaths = new Map(paths.map((path) => [path.join(), path]));
 

@@ -73,7 +73,8 @@ export function checkCommand(
   env: RunEnv | null,
 ): readonly Question[] {
   const { location, planned, snippet, written } = inContext;
-  const hasPreparation = earlier.some(({ part }) => part === "preparation");
+  // The steps before the fault come first.
+  const hasPreparation = earlier[0]?.part === "preparation";
   const hasSnapshot = hasPreparation || (env !== null && isGivenSnapshot(inContext, env));
   const surroundings: Surroundings = { env, hosts: {}, hasSnapshot, hasAnswers: false };
 

@@ -122,10 +122,10 @@ function* checkEtcdctlVariables(
   { earlier, location, planned, snippet, source }: CommandInContext,
   env: RunEnv,
 ): Iterable<Question> {
-  const script = [...earlier, planned].map(({ command }) => command).join("\n");
   const calls = snippet.calls.filter((call) => programOf(call) === "etcdctl");
   if (calls.length === 0) return;
 
+  const script = [...earlier, planned].map(({ command }) => command).join("\n");
   const { exported } = sourcedFilesOf(planned, earlier, env);
   const hasVariable = (name: string): boolean =>
     script.includes(`${name}=`) || isListed(name, source) || exported.has(name);

@@ -29,6 +29,8 @@ export function isGivenSnapshot(inContext: CommandInContext, { files = [], hasBa
 }
 
 function restoredFileOf({ earlier, planned }: CommandInContext): string | undefined {
+  if (!usesSnapshot("restore", planned.command)) return undefined;
+
   const earlierCommands = earlier.map(({ command }) => command);
   return snapshotFileOf("restore", planned.command, earlierCommands);
 }

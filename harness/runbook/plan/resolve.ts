@@ -45,7 +45,8 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
   const running = checked.filter(({ command, how }) => how !== "skipped" && !command.startsWith(UNANSWERED));
 
   const withoutEffect = [...checkEffects(entries, plan.plannedCommands, source)];
-  const unanswered = unansweredIn(source.plan, [], { source, env, plannedCommands: checked }).filter(
+  const linesByEntry = linesByEntryOf(checked);
+  const unanswered = unansweredIn(source.plan, [], { source, env, plannedCommands: checked, linesByEntry }).filter(
     ({ path }) => !withoutEffect.some((refusal) => refusal.path?.join() === path?.join()),
   );
   const found = [...unanswered, ...plan.questions, ...withoutEffect];
@@ -56,6 +57,7 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
   }
 
   const chosen = running.filter((planned) => isInVariant(planned, env));
+  const writtenTexts = new Map(checked.map((planned, index) => [planned, plan.plannedCommands[index]?.command]));
   const snippets: Snippet[] = [];
   const chosenSnippets: Snippet[] = [];
   for (const [index, planned] of chosen.entries()) {
@@ -69,7 +71,7 @@ export function resolvePlan(given: RunbookSource, env: RunEnv | null): Plan {
     chosenSnippets.push(planned.entry.snapshot === undefined ? snippet : { ...snippet, mayFail: true });
     if (planned.entry.snapshot !== undefined) continue;
 
-    const written = plan.plannedCommands[checked.indexOf(planned)]?.command ?? "";
+    const written = writtenTexts.get(planned) ?? "";
     const location = {
       ...locationIn(source, planned.planLine === undefined ? planned.line : planned.path),
       after: entryPath,
@@ -138,11 +140,13 @@ function withSuggestedAnswer(
 
 /** A `?` under `values` is a question already. For a member id, it takes the wording that says why it is there. */
 function withOneQuestionPerValue(questions: readonly Question[], { plan }: RunbookSource): readonly Question[] {
+  const memberIds = new Set(questions.flatMap(({ rule, subject }) => (rule === "member-id" ? subject : [])));
+
   return questions.flatMap((question) => {
     const { rule, subject = "", topic } = question;
     if (topic === "value" && plan.values?.[subject] === UNANSWERED) return [];
 
-    const isMemberId = questions.some((other) => other.rule === "member-id" && other.subject === subject);
+    const isMemberId = memberIds.has(subject);
     return rule === "unanswered-value" && isMemberId ? ask("member-id", question, { subject }) : question;
   });
 }
@@ -160,6 +164,18 @@ interface Context {
   readonly source: RunbookSource;
   readonly env: RunEnv | null;
   readonly plannedCommands: readonly PlannedCommand[];
+  readonly linesByEntry: ReadonlyMap<string, readonly number[]>;
+}
+
+/** The lines of the runbook to which each entry applies, by its joined path. */
+function linesByEntryOf(plannedCommands: readonly PlannedCommand[]): Context["linesByEntry"] {
+  const linesByEntry = new Map<string, readonly number[]>();
+
+  for (const { commandPath, line, path } of plannedCommands.filter(({ block }) => block > 0)) {
+    const keys = commandPath === undefined ? [path.join()] : [path.join(), commandPath.join()];
+    for (const key of keys) linesByEntry.set(key, [...(linesByEntry.get(key) ?? []), line]);
+  }
+  return linesByEntry;
 }
 
 /** Asks for each `?` in the plan. */
@@ -194,7 +210,7 @@ function askForKey(name: string, location: QuestionLocation, { env, plannedComma
 }
 
 function askForField(name: string, entry: Entry, location: QuestionLocation, context: Context): Question {
-  const { env, plannedCommands, source } = context;
+  const { env, linesByEntry, source } = context;
   const quote = quoteIn(entry) ?? entry.run ?? UNANSWERED;
 
   if (name === "snapshot") return ask("unanswered-backup-file", location);
@@ -206,11 +222,7 @@ function askForField(name: string, entry: Entry, location: QuestionLocation, con
   const known = env === null ? [] : unique([...machineNames(env, part), ...ofPlan]);
   if (entry.snapshot !== undefined) return ask("unanswered-backup-machines", location, { known });
 
-  const entryPath = location.path?.slice(0, 2).join();
-  const ownCommands = plannedCommands.filter(({ commandPath, path }) =>
-    [path.join(), commandPath?.join()].includes(entryPath),
-  );
-  const lines = ownCommands.filter(({ block }) => block > 0).map(({ line }) => line);
+  const lines = linesByEntry.get(location.path?.slice(0, 2).join() ?? "") ?? [];
   return ask("unanswered-on", location, { quote, lines, known });
 }
 

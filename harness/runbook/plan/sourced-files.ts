@@ -1,4 +1,5 @@
 /** Reads the files that a Markdown runbook loads with `source`, if the site has them. */
+import { memoize } from "../../core/index.ts";
 import { wordsOf, type Words } from "../commands/calls.ts";
 import { syntaxNodes } from "../commands/split.ts";
 import type { PlannedCommand } from "./planned-command.ts";
@@ -20,7 +21,7 @@ export function sourcedFilesOf(
   env: RunEnv | null,
 ): SourcedFiles {
   const inSameShell = previousCommands.filter((previous) => mayShareShell(previous, planned));
-  const commands = [...inSameShell, planned].flatMap(({ command }) => commandsIn(command));
+  const commands = [...inSameShell, planned].flatMap(commandsOf);
   const paths = new Set(commands.flatMap(pathsSourcedBy));
   const assigned = new Set<string>();
 
@@ -39,6 +40,9 @@ export function sourcedFilesOf(
   const exported = assigned.values().filter((name) => commands.some((words) => mayExport(words, name)));
   return { hasAny: paths.size > 0, assigned, exported: new Set(exported) };
 }
+
+/** Every later command asks again. */
+const commandsOf = memoize(({ command }: PlannedCommand) => commandsIn(command));
 
 function commandsIn(text: string): readonly Words[] {
   return syntaxNodes(text).flatMap((node) => (node.type === "Command" ? [wordsOf(node)] : []));

@@ -179,9 +179,10 @@ export function withValues(
   const { values = {} } = source.plan;
 
   const filled: PlannedCommand[] = [];
+  const filledByMachine = new Map<string | null, PlannedCommand[]>();
   for (const written of withEntryValues(plannedCommands, source)) {
     const planned = written.how === "skipped" ? written : fillValues(written, source, env);
-    const earlierOnMachine = filled.filter(({ on }) => on === planned.on);
+    const earlierOnMachine = filledByMachine.get(planned.on) ?? [];
     const unset = findUnsetVariables(planned, earlierOnMachine);
 
     // A command may source a variable itself. Those of machines are set by the drill.
@@ -194,7 +195,11 @@ export function withValues(
       .filter((name) => Object.hasOwn(values, name))
       .map((name) => `${name}="${toRunPlaceholders(values[name] ?? "", source)}"; `);
     const script = asScript(planned);
-    filled.push({ ...script, listed, command: assignments.join("") + script.command });
+    const complete = { ...script, listed, command: assignments.join("") + script.command };
+
+    filled.push(complete);
+    earlierOnMachine.push(complete);
+    filledByMachine.set(planned.on, earlierOnMachine);
   }
   return filled;
 }

@@ -6,8 +6,10 @@ export const skipHashCheck: Mistake = {
   source: RECOVERY,
 
   note({ before, restoresSnapshot, text }) {
+    if (!restoresSnapshot || !text.includes("--skip-hash-check")) return undefined;
+
     const isDatabaseFile = before.includes("snap/db") || text.includes("snap/db");
-    if (!restoresSnapshot || !text.includes("--skip-hash-check") || isDatabaseFile) return undefined;
+    if (isDatabaseFile) return undefined;
 
     return {
       severity: "note",

@@ -61,8 +61,10 @@ export function restoresIntoLiveCluster({
   machines,
   restoresSnapshot,
 }: WrittenCommand): boolean {
+  if (!restoresSnapshot) return false;
+
   const restoresAgain = [...earlier, ...later].some((other) => other.restoresSnapshot);
-  return restoresSnapshot && !restoresAgain && machines === "failed" && drill?.sparesQuorum === true;
+  return !restoresAgain && machines === "failed" && drill?.sparesQuorum === true;
 }
 
 /** Unless the runbook has stopped over these members, a step that it never reached might have restored the others. */
