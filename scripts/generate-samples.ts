@@ -44,7 +44,7 @@ if (kubeadm !== "") {
 
 if (database !== "") await savePicture("tutorials/database-report.png", await pageOf(database), "#timeline");
 if (report !== "") await savePicture("report.png", await pageOf(report), "#steps");
-if (history !== "") await savePicture("history.png", readFileSync(history, "utf8"), "#drill-0");
+if (history !== "") await savePicture("history.png", readFileSync(history, "utf8"), ".answer");
 
 /** Renders a run's report without links, because the evidence is not published with it. */
 async function pageOf(runDir: string): Promise<string> {

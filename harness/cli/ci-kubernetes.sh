@@ -77,7 +77,7 @@ report() {
   drillbook clean --reports-older-than 90d --out "$data/reports"
 
   # Write the history page again, so that it also links to the runs of earlier nights.
-  if drillbook history --out "$data/reports" >/dev/null; then chmod a+r "$data/reports/history.html"; fi
+  if drillbook history --max-age 18h --out "$data/reports" >/dev/null; then chmod a+r "$data/reports/history.html"; fi
   exit "$status"
 }
 

@@ -422,6 +422,11 @@ const secretSource = z.enum(["plan-secrets", "vault", "external-network"]);
 /** A way in which a run gets secrets from outside the repository. */
 export type SecretSource = Infer<typeof secretSource>;
 
+/** The schema of `DrillDigests`. */
+export const DRILL_DIGESTS = z.strictObject({ drill: safe, runbook: safe, site: safe });
+/** Identifies the versions of a drill, of its own runbook and of its site, each with the files that it names. */
+export type DrillDigests = Infer<typeof DRILL_DIGESTS>;
+
 /** The ledger's first line. */
 export const HEADER = z.strictObject({
   kind: z.literal("header"),
@@ -456,6 +461,10 @@ export const HEADER = z.strictObject({
       rerunCommand: authored,
     })
     .exactOptional(),
+  /** Ledgers of 0.8.0 and earlier have none. */
+  digests: DRILL_DIGESTS.exactOptional(),
+  /** The command's options that change the drill's conditions, apart from its data, e.g. `--with etcd=3.5.21`. */
+  options: authored.exactOptional(),
   /** Set by `practice`, which executes only the runbook's backup steps. */
   isPractice: z.literal(true).exactOptional(),
   /** Set in the copy of an earlier run that `npm start` shows where no drill can run. */

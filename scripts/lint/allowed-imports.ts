@@ -48,7 +48,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   "analysis/statistics": [],
   "analysis/compare": ["core", "ledger", "analysis/judge", "analysis/report", "analysis/statistics"],
   "analysis/rto": ["core", "ledger", "analysis/judge", "analysis/report", "analysis/statistics"],
-  "analysis/history": ["analysis/statistics", "core", "ledger", "analysis/judge", "analysis/report"],
+  "analysis/history": ["analysis/rto", "analysis/statistics", "core", "ledger", "analysis/judge", "analysis/report"],
   // No phases/ and no fault/: an observer does not steer, and does not know what was broken.
   "drill/observe": [
     "core",

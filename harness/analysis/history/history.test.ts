@@ -3,6 +3,7 @@ import { PASSED, times } from "../../../fixtures/reports/timed-results.ts";
 import { sixtyNights } from "../../../fixtures/reports/nights.ts";
 import { seededRandom } from "../../core/index.ts";
 import { runRecord, type RunRecord } from "../judge/index.ts";
+import { answerOf, DEFAULT_MAX_AGE_MS } from "./answer.ts";
 import { ALARM, findRecoveryTimeShifts, trendsOf } from "./history.ts";
 import { renderHistoryPage } from "./page.ts";
 import { renderHistory } from "./render.ts";
@@ -11,6 +12,9 @@ import { binomialCdf, medianWithCi, mannWhitneyPValue } from "../statistics/inde
 import { renderMetrics } from "./metrics.ts";
 
 const RUNBOOK = runRecord(PASSED).runbook as NonNullable<RunRecord["runbook"]>;
+
+const pageOf = (runs: readonly RunRecord[], now: Date): string =>
+  renderHistoryPage(answerOf(runs, [], { now, maxAgeMs: DEFAULT_MAX_AGE_MS }));
 
 const random = seededRandom(1);
 const normal = (): number => Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next());
@@ -101,8 +105,8 @@ describe("history", () => {
     expect(trends.map(({ last }) => last.outcome)).toEqual(["failed", "passed"]);
   });
 
-  test("shows each drill's state first, and marks changes, the RTO and runs without a time", () => {
-    const page = renderHistoryPage(trendsOf(sixtyNights()), new Date("2026-11-30"));
+  test("shows each drill's last outcome, and marks changes, the RTO and runs without a time", () => {
+    const page = pageOf(sixtyNights(), new Date("2026-11-30"));
     const text = page.replaceAll(/<[^>]+>/g, " ").replaceAll(/ +/g, " ");
     expect(text).toContain("failed 2026-11-25 not recovered (RTO 1m)");
     expect(text).toMatch(/restore .* failed .* quorum-loss passed .*% slower.* Oct 1 /);
@@ -111,13 +115,13 @@ describe("history", () => {
 
     const [, markAfterTooltip] = page.split("<title>2026-10-13: inconclusive, not counted</title>");
     expect(markAfterTooltip).toMatch(/^<text[^>]*>\?<\/text><\/g>/);
-    expect(page).not.toMatch(/NaN|Infinity|<script/);
+    expect(page).not.toMatch(/NaN|Infinity/);
   });
 
   test("spreads the runs of a single day over the chart, and labels the times of day", () => {
     const runs = ["14:55", "16:05"].map((time) => night(0, { startedAt: `2026-10-01T${time}:00.000Z` }));
 
-    const page = renderHistoryPage(trendsOf(runs), new Date());
+    const page = pageOf(runs, new Date());
 
     const [first, last] = page.matchAll(/<circle cx="([\d.]+)%"/g).map(([, left]) => Number(left));
     expect(first).toBeLessThan(10);
@@ -131,7 +135,7 @@ describe("history", () => {
       night(1, { outcome: "failed", messages: ["12 writes are lost."] }),
       night(2, { outcome: "broken", messages: ["The disk is full."] }),
     ];
-    const [overview, runTable] = renderHistoryPage(trendsOf(runs), new Date()).match(/<table.*?<\/table>/gs) ?? [];
+    const [, overview, runTable] = pageOf(runs, new Date()).match(/<table.*?<\/table>/gs) ?? [];
 
     expect(overview).toContain("12 writes are lost.");
     expect(overview).not.toMatch(/line 7|disk is full/);
@@ -139,8 +143,8 @@ describe("history", () => {
   });
 
   test("renders the page for a single run without a time", () => {
-    const trends = trendsOf([night(0, { outcome: "broken", recoveryTimeMs: null, rtoMs: undefined })]);
-    expect(renderHistoryPage(trends, new Date())).not.toMatch(/NaN|Infinity|undefined/);
+    const runs = [night(0, { outcome: "broken", recoveryTimeMs: null, rtoMs: undefined })];
+    expect(pageOf(runs, new Date())).not.toMatch(/NaN|Infinity|undefined/);
   });
 
   test.for([

@@ -1,14 +1,20 @@
 /** Computes each drill's trend from the records of its runs. */
 import { isDeepStrictEqual } from "node:util";
 import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
-import { hasVerdict, isReplaced, recoveryMsOf, type RunRecord } from "../judge/index.ts";
+import { hasVerdict, mayDiscard, recoveryMsOf, type RunRecord } from "../judge/index.ts";
 import { medianWithCi, mannWhitneyPValue, type MedianWithCi } from "../statistics/index.ts";
 
 export const DAY_MS = 86_400_000;
+const SUPERSEDED_AFTER_MS = 7 * DAY_MS;
 
 /** Returns the UTC date on which the run started. */
 export function dayOf({ startedAt }: RunRecord): string {
   return startedAt.slice(0, 10);
+}
+
+/** When the run started, in milliseconds since 1970. */
+export function startMsOf({ startedAt }: RunRecord): number {
+  return Date.parse(startedAt);
 }
 
 /** How shifts in recovery time are detected. `falseAlarmRate` is per drill and night; `minShift` is a fraction. */
@@ -43,7 +49,7 @@ export function findRecoveryTimeShifts(mediansMs: readonly number[]): readonly R
   return changes;
 }
 
-/** The history of one drill with one runbook, kind of machines and generated size, and with one version at a time. */
+/** The history of one drill with one runbook, kind of machines, source of data and set of options, and with one version at a time. */
 export interface Trend {
   /** The drill's runs, oldest first. */
   readonly runs: readonly RunRecord[];
@@ -62,8 +68,7 @@ export interface Trend {
 export function trendsOf(records: readonly RunRecord[]): readonly Trend[] {
   const runsByConfiguration = Map.groupBy(
     records.toSorted((a, b) => a.startedAt.localeCompare(b.startedAt)),
-    (run) =>
-      [run.drillId, run.member, run.substrate, run.runbook?.file, run.expectsFailure, run.generatedBytes].join("\n"),
+    configurationOf,
   );
   const severityRank = ({ failingSince, last }: Trend): number =>
     OUTCOMES_WORST_FIRST.findIndex((outcome) => outcome === (failingSince ?? last).outcome);
@@ -74,10 +79,29 @@ export function trendsOf(records: readonly RunRecord[]): readonly Trend[] {
     .sort((a, b) => severityRank(a) - severityRank(b) || a.last.drillId.localeCompare(b.last.drillId));
 }
 
+function configurationOf(run: RunRecord): string {
+  const { drillId, expectsFailure, generatedBytes, member, options, runbook, substrate } = run;
+  const data = [generatedBytes, backupSeriesOf(run)];
+  return [drillId, member, substrate, runbook?.file, expectsFailure, options, ...data].join("\n");
+}
+
+/** The name of the run's backup without its numbers, so that etcd-0107.db and etcd-0108.db are one series. */
+export function backupSeriesOf({ startBackup }: RunRecord): string | undefined {
+  return startBackup?.file.replaceAll(/\d+/g, "*");
+}
+
+/** Whether the drill has gone on for over a week without this run's configuration. */
+export function isSuperseded(run: RunRecord, trends: readonly Trend[]): boolean {
+  const expiresAtMs = startMsOf(run) + SUPERSEDED_AFTER_MS;
+  return trends.some(({ last }) => last.drillId === run.drillId && startMsOf(last) > expiresAtMs);
+}
+
 /** An upgrade continues a drill's history. Versions that run side by side, as with `--matrix`, each have their own. */
 function splitConcurrentVersions(runs: readonly RunRecord[]): readonly (readonly RunRecord[])[] {
   // A cluster that never became healthy has not reported its versions, so an attempt goes with its last retry.
-  const lastAttemptOf = (run: RunRecord): RunRecord => runs.findLast((later) => isReplaced(run, [later])) ?? run;
+  const lastRetryByRunId = new Map(runs.flatMap((run) => run.earlierAttempts?.map((id) => [id, run] as const) ?? []));
+  const lastAttemptOf = (run: RunRecord): RunRecord =>
+    (mayDiscard(run) ? lastRetryByRunId.get(run.runId ?? "") : undefined) ?? run;
   const versions = [...Map.groupBy(runs, (run) => lastAttemptOf(run).programs).values()];
   const days = versions.map((versionRuns) => versionRuns.map(dayOf));
   const isSequence = days.every(([first = ""], index) => first > (days[index - 1]?.at(-1) ?? ""));

@@ -1,10 +1,19 @@
 /** metrics.prom: the state of each drill, for Prometheus. */
 import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
 import { recoveryMsOf, type RunRecord } from "../judge/index.ts";
-import { DAY_MS, type Trend } from "./history.ts";
+import { backupSeriesOf, isSuperseded, type Trend } from "./history.ts";
 
-const LABEL_NAMES = ["drill", "version", "substrate", "runbook", "expected", "member", "generated_bytes"] as const;
-const SUPERSEDED_AFTER_MS = 7 * DAY_MS;
+const LABEL_NAMES = [
+  "drill",
+  "version",
+  "substrate",
+  "runbook",
+  "expected",
+  "member",
+  "generated_bytes",
+  "backup",
+  "options",
+] as const;
 
 /** Renders Prometheus metrics. Drops configurations over a week older than the drill's last run, so alerts clear. */
 export async function renderMetrics(trends: readonly Trend[]): Promise<string> {
@@ -61,10 +70,7 @@ function labelsOf(run: RunRecord): Partial<Record<(typeof LABEL_NAMES)[number], 
     expected: run.expectsFailure ? "failed" : "passed",
     ...(run.member && { member: run.member }),
     ...(run.generatedBytes !== undefined && { generated_bytes: String(run.generatedBytes) }),
+    ...(run.startBackup && { backup: backupSeriesOf(run) ?? "" }),
+    ...(run.options !== undefined && { options: run.options }),
   };
-}
-
-function isSuperseded({ drillId, startedAt }: RunRecord, trends: readonly Trend[]): boolean {
-  const expiresAtMs = Date.parse(startedAt) + SUPERSEDED_AFTER_MS;
-  return trends.some(({ last }) => last.drillId === drillId && Date.parse(last.startedAt) > expiresAtMs);
 }

@@ -1,9 +1,13 @@
-/** history.html: one table of all drills, then a chart for each. It has no script, and works offline. */
+/** history.html: the answer to "are we ready?", and then the trends. It works offline. */
 import type { Element } from "hast";
 import { h } from "hastscript";
 import { isReplaced, recoveryMsOf, type RunRecord } from "../judge/index.ts";
 import { formatLimit, formatSeconds } from "../../core/index.ts";
 import { describeData, describeRecordedLoss, describeRecordedRecovery, html, renderDocument } from "../report/index.ts";
+import type { Answer } from "./answer.ts";
+import { answerSection, EXPIRY_SCRIPT, type AnswerLinks } from "./answer-html.ts";
+import { listChanges } from "./changes.ts";
+import { findStaleness, type Moment } from "./drill-state.ts";
 import { dayOf, type Trend } from "./history.ts";
 import { CHANGE_DETECTION_NOTE, factRows, nameOf, verdictOfAttempt } from "./render.ts";
 import { drawChart, drawSparkline } from "./chart.ts";
@@ -17,14 +21,25 @@ export interface HistoryLinks {
   readonly allurePage?: string | undefined;
 }
 
-/** Renders the trends of all drills as one self-contained HTML page. */
-export function renderHistoryPage(trends: readonly Trend[], now: Date, links: HistoryLinks = {}): string {
-  const countOf = (outcome: string): number => trends.filter((trend) => stateOf(trend).outcome === outcome).length;
-  const undecided = trends.length - countOf("passed") - countOf("failed");
-  const undecidedNote = undecided > 0 ? `, ${undecided} without a verdict` : "";
-  const title = `Drill history: ${countOf("failed")} of ${trends.length} failing${undecidedNote}`;
+/** Renders the answer and the trends as one self-contained HTML page. */
+export function renderHistoryPage(answer: Answer, links: HistoryLinks = {}): string {
+  const { headline, now, trends } = answer;
+  const answerLinks: AnswerLinks = {
+    anchorOf: (trend) => `drill-${trends.indexOf(trend)}`,
+    linkToRun: (run, text) => linkToRun(run, text, links),
+  };
 
-  const columns = ["drill", "state", "since", "recovery time", "trend", "last run"];
+  return renderDocument({
+    title: headline,
+    main: [answerSection(answer, answerLinks), ...(trends.length === 0 ? [] : [trendsSection(answer, links)])],
+    footer: `As of ${now.toISOString()}. Dates are in UTC.`,
+    script: EXPIRY_SCRIPT,
+  });
+}
+
+function trendsSection(answer: Answer, links: HistoryLinks): Element {
+  const { trends } = answer;
+  const columns = ["drill", "last outcome", "since", "recovery time", "trend", "last run"];
   const rows = trends.map((trend, index) => {
     const { drillId } = trend.last;
     const isAmbiguous = trends.some((other) => other !== trend && other.last.drillId === drillId);
@@ -32,25 +47,30 @@ export function renderHistoryPage(trends: readonly Trend[], now: Date, links: Hi
 
     // A drill may fail for another reason today than when it began to fail.
     const latest = (trend.failingSince && trend.lastValid) ?? trend.last;
-    return [withReason(link, latest), ...overviewCells(trend, links)];
+    return [withReason(link, latest), ...overviewCells(trend, answer, links)];
   });
 
-  return renderDocument({
-    title,
-    main: [
-      h("h1", title),
-      ...(links.allurePage === undefined ? [] : [h("p", html.fileLink(links.allurePage, "Open the Allure report"))]),
-      h(".overview", html.table(columns, rows)),
-      ...trends.map((trend, index) => drillSection(trend, `drill-${index}`, now, links)),
-    ],
-    footer: `As of ${now.toISOString()}. Dates are in UTC. ${CHANGE_DETECTION_NOTE}`,
-  });
+  return h(".trends", [
+    h("h2", "Trends"),
+    links.allurePage === undefined ? null : h("p", html.fileLink(links.allurePage, "Open the Allure report")),
+    h(".overview", html.table(columns, rows)),
+    ...trends.map((trend, index) => drillSection(trend, `drill-${index}`, answer, links)),
+    html.note(CHANGE_DETECTION_NOTE),
+  ]);
 }
 
 /** The run with which the present state began. A run without a verdict does not end a failure. */
 function stateOf({ failingSince, last, runs: attempts }: Trend): RunRecord {
-  const runs = attempts.filter((run) => !isReplaced(run, attempts));
+  const retries = attempts.filter(({ earlierAttempts }) => earlierAttempts !== undefined);
+  const runs = attempts.filter((run) => !isReplaced(run, retries));
   return failingSince ?? runs[runs.findLastIndex(({ outcome }) => outcome !== last.outcome) + 1] ?? last;
+}
+
+/** An old pass is not green. */
+function chipOf(trend: Trend, moment: Moment): Element {
+  const { outcome } = stateOf(trend);
+  const isStale = outcome === "passed" && findStaleness(trend.last, moment).length > 0;
+  return isStale ? h("span.chip.inconclusive", "stale") : html.outcomeChip(outcome);
 }
 
 /** Adds below the cell's content why the run did not pass. */
@@ -65,13 +85,13 @@ function linkToRun({ runId }: RunRecord, text: string, { reportByRunId }: Histor
   return report === undefined ? text : html.fileLink(report, text);
 }
 
-function overviewCells(trend: Trend, links: HistoryLinks): readonly html.Cell[] {
+function overviewCells(trend: Trend, moment: Moment, links: HistoryLinks): readonly html.Cell[] {
   const { change, last, lastValid, runs } = trend;
   const state = stateOf(trend);
   const failsAsExpected = state.expectsFailure && state.outcome === "passed";
 
   return [
-    h("span", [html.outcomeChip(state.outcome), failsAsExpected ? " fails as expected" : ""]),
+    h("span", [chipOf(trend, moment), failsAsExpected ? " fails as expected" : ""]),
     linkToRun(state, dayOf(state), links),
     recoveryTimeCell(lastValid ?? last),
     h("span", [drawSparkline(runs.slice(-RUNS_SHOWN)), describeShift(change)]),
@@ -95,7 +115,7 @@ function describeShift(shift: Trend["change"]): string {
   return `${Math.abs(percent)} % ${percent > 0 ? "slower" : "faster"}`;
 }
 
-function drillSection(trend: Trend, id: string, now: Date, links: HistoryLinks): Element {
+function drillSection(trend: Trend, id: string, moment: Moment, links: HistoryLinks): Element {
   const runs = trend.runs.slice(-RUNS_SHOWN);
   const rows = runs
     .toReversed()
@@ -106,15 +126,11 @@ function drillSection(trend: Trend, id: string, now: Date, links: HistoryLinks):
       describeRecordedLoss(run),
       describeData(run),
     ]);
-  const changes = runs.flatMap((run, index) => {
-    const text = describeChange(runs[index - 1] ?? run, run);
-    return text === "" ? [] : { run, text };
-  });
-
+  const changes = listChanges(trend.runs).filter(({ run }) => runs.includes(run));
   const changedRuns = changes.map(({ run }) => run);
 
   return h("section", { id }, [
-    h("h2", [html.outcomeChip(stateOf(trend).outcome), " ", nameOf(trend.last)]),
+    h("h2", [chipOf(trend, moment), " ", nameOf(trend.last)]),
     h(".plot", drawChart(runs, changedRuns)),
     h("p.legend.note", [
       h("span.good", "● passed"),
@@ -123,20 +139,11 @@ function drillSection(trend: Trend, id: string, now: Date, links: HistoryLinks):
       h("span", "Each bar spans the lower and upper bound of the recovery time. Dates and times are in UTC."),
     ]),
     html.terms([
-      ...changes.map(({ run, text }, index) => [`change ${index + 1}`, `${dayOf(run)}: ${text}`] as const),
-      ...factRows(trend, now),
+      ...changes.map(
+        ({ clauses, run }, index) => [`change ${index + 1}`, `${dayOf(run)}: ${clauses.join("; ")}`] as const,
+      ),
+      ...factRows(trend, moment.now),
     ]),
     html.folded("Runs", [html.table(["run", "outcome", "recovery time", "lost writes", "data"], rows)]),
   ]);
-}
-
-function describeChange(before: RunRecord, run: RunRecord): string {
-  const changes: string[] = [];
-  if (before.runbook?.sha256 !== run.runbook?.sha256) changes.push("the runbook was edited");
-  if (before.runbook?.planSha256 !== run.runbook?.planSha256) changes.push("the plan was edited");
-  if (before.programs !== run.programs) changes.push(`changed from ${before.programs} to ${run.programs}`);
-  if (before.writesPerSecond && run.writesPerSecond && before.writesPerSecond !== run.writesPerSecond) {
-    changes.push(`the load changed from ${before.writesPerSecond} to ${run.writesPerSecond} writes/s`);
-  }
-  return changes.join("; ");
 }

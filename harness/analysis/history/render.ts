@@ -1,14 +1,20 @@
 /** Renders the history of runs as text, for the terminal and for history.html. */
-import { formatBytes, formatProbed } from "../../core/index.ts";
+import { formatBytes, formatProbed, printable } from "../../core/index.ts";
 import { attemptNumberOf, type RunRecord } from "../judge/index.ts";
 import { count, describeData, describeRecordedLoss, describeRecordedRecovery } from "../report/index.ts";
-import { ALARM, DAY_MS, dayOf, type Trend } from "./history.ts";
+import { ALARM, backupSeriesOf, DAY_MS, dayOf, type Trend } from "./history.ts";
 
 export const CHANGE_DETECTION_NOTE: string = `To detect a change in recovery time, Drillbook compares the last ${ALARM.recentNights} nights with the ${ALARM.recentNights} to ${ALARM.baselineNights} nights before them. Expect at most 1 false alarm per drill in ${count(1 / ALARM.falseAlarmRate)} nights.`;
 
-export function nameOf({ drillId, generatedBytes, member, programs, runbook, substrate }: RunRecord): string {
+export function nameOf(run: RunRecord): string {
+  return `${run.drillId} (${conditionsOf(run)})`;
+}
+
+/** What sets the run's trend apart from the other trends of its drill. */
+export function conditionsOf(run: RunRecord): string {
+  const { generatedBytes, member, options, programs, runbook, substrate } = run;
   const size = generatedBytes === undefined ? undefined : formatBytes(generatedBytes);
-  return `${drillId} (${[programs, substrate, runbook?.file, member, size].filter(Boolean).join(", ")})`;
+  return [programs, substrate, runbook?.file, member, options, backupSeriesOf(run), size].filter(Boolean).join(", ");
 }
 
 export function verdictOf({ expectsFailure, outcome }: RunRecord): string {
@@ -76,7 +82,7 @@ function describeMedian({ high, low, median }: Trend["recoveryMs"]): string {
 export function renderHistory(trends: readonly Trend[], now: Date): string {
   const blocks = trends.map((trend) => {
     const rows = factRows(trend, now).map(([label, value]) => `  ${label.padEnd(17)}${value}`);
-    return [nameOf(trend.last), ...rows].join("\n");
+    return [nameOf(trend.last), ...rows].map(printable).join("\n");
   });
   return `${[...blocks, CHANGE_DETECTION_NOTE].join("\n\n")}\n`;
 }

@@ -8,7 +8,7 @@ import type { DrillResult } from "./result/result.ts";
 /** Keeps the run from passing, whatever its checks say. */
 export const MANUAL_INTERVENTION = {
   outcome: "inconclusive",
-  text: "A person took part in this run, so it cannot pass, and is excluded from the history and from RTO statements.",
+  text: "A person took part in this run, so it cannot pass, and is excluded from RTO statements.",
 } as const;
 
 /** Whether the drill has waited for a person, who may or may not have done anything. */

@@ -9,7 +9,7 @@ export { renderCause, renderVerdict, type RenderVerdictOptions } from "./verdict
 export { writeReports, writeSkippedReports, type WriteReportsOptions } from "./write.ts";
 export { renderDocument } from "./html/document.ts";
 export * as html from "./html/parts.ts";
-export { collapsed, joinMarkdownBlocks, mdEscape, table as markdownTable } from "./markdown.ts";
+export { codeBlock, collapsed, joinMarkdownBlocks, mdEscape, table as markdownTable } from "./markdown.ts";
 export { capitalize, count, describeData, textTable } from "./format.ts";
 export { concessionsOf, summarizeConcessions } from "./concessions.ts";
 export { describeSmallerDatabase } from "./site.ts";

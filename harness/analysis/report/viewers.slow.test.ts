@@ -13,7 +13,7 @@ import { longLedger } from "../../../fixtures/ledgers/long.ts";
 import { HOSTILE_STRINGS } from "../../../fixtures/reports/hostile.ts";
 import { mapEntries } from "../../../fixtures/ledgers/build.ts";
 import { sixtyNights } from "../../../fixtures/reports/nights.ts";
-import { renderHistoryPage, trendsOf } from "../history/index.ts";
+import { answerOf, DEFAULT_MAX_AGE_MS, renderHistoryPage } from "../history/index.ts";
 import { judge, judgeSuite, runRecord, type DrillResult } from "../judge/index.ts";
 import { readLedger } from "../../ledger/index.ts";
 import { writeReports, writeSuiteReports } from "./index.ts";
@@ -240,8 +240,18 @@ test("keeps the report of 100,000 operations under 2 MB", async (context) => {
 
 test("opens a history of 60 nights offline, in print, in dark mode and on a phone", async (context) => {
   await mkdir(join(root, "history"));
-  await writeFile(join(root, "history/report.html"), renderHistoryPage(trendsOf(sixtyNights()), new Date()));
+  const answer = answerOf(sixtyNights(), [], { now: new Date("2026-11-30"), maxAgeMs: DEFAULT_MAX_AGE_MS });
+  await writeFile(join(root, "history/report.html"), renderHistoryPage(answer));
   const { page, noise } = await open(context, "history");
+
+  const pdf = await page.pdf({ format: "A4" });
+  expect(pdf.toString("latin1").match(/\/Type \/Page\b/g)).toHaveLength(1);
+
+  await page.clock.setFixedTime("2026-12-05");
+  await page.reload();
+  expect(await page.locator("#outdated").isVisible()).toBe(true);
+  expect(await page.locator(".answer .chip.passed").count()).toBe(0);
+
   await expectReadable(page);
   expect(noise).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { Option, type Command } from "commander";
 import type { CommandContext } from "../command.ts";
 import type { InitFlags } from "../init/init.ts";
-import { DEFAULT_OUT, integerParser, parseSnapFile } from "../options.ts";
+import { DEFAULT_OUT, integerParser, parseSize, parseSnapFile } from "../options.ts";
 import { run } from "./run.ts";
 
 export function addInitCommand(program: Command, { exitWith, overrides, terminal }: CommandContext): void {
@@ -47,7 +47,10 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
       "on microk8s: run the real snap instead of the model, with snap=FILE and base=FILE from `snap download` (experimental)",
       parseSnapFile,
     )
-    .option("--fault <name>", "the disaster, such as quorum-loss or all-data-lost")
+    .option(
+      "--fault <name>",
+      "the disaster, such as quorum-loss or all-data-lost; without a runbook, init asks for one, or starts one in runbooks/",
+    )
     .option(
       "--application <yes|no>",
       "whether the drill also checks an application's data; kind only (default: no, unless the disaster needs one)",
@@ -81,6 +84,12 @@ export function addInitCommand(program: Command, { exitWith, overrides, terminal
       "with --ci: how many jobs or pods share the drills (default: one per drill, up to 4)",
       integerParser("a number of shards", 1, 9999),
     )
+    .addOption(
+      new Option("--size <gigabytes>", "with --ci: the nightly drills start with this much generated data, e.g. 0.5")
+        .argParser(parseSize)
+        .conflicts("data"),
+    )
+    .option("--data <file>", "with --ci: the nightly drills start from the etcd backup at this path on the runner")
     .action(async (runbook: string | undefined, flags: InitFlags) => {
       const { init } = await import("../init/init.ts");
       const runDrill = async (name: string): Promise<number> =>

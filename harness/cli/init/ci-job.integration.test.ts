@@ -35,12 +35,34 @@ test.for([
 test.for([
   ["--shards=2", "needs --ci"],
   ["--ci=github --shards=2", "the project has 1 drill."],
+  ["--size=1", "needs --ci"],
+  ["--ci=github --data=$(id)", "without blanks or variables"],
   ["--ci=gitlab --shards=201", "at most 200"],
 ] as const)("refuses %s", async ([flags, message]) => {
   writeDrills("etcd", ["a"]);
 
   expect(await drillbook("init", ...flags.split(" "))).toBe(2);
   expect(terminal().err()).toContain(message);
+});
+
+test.for([
+  ["github --size=0.5", ".github/workflows/drills.yml", 'options: "--size 0.5" }'],
+  ["gitlab --data=/backups/etcd.db", ".gitlab/drills.yml", '"$SHARD" --data /backups/etcd.db\n'],
+  ["kubernetes --size=1", "drills.cronjob.yml", '"drills" --size 1 ;;'],
+  ["gitlab", ".gitlab/drills.yml", '"$SHARD"\n'],
+] as const)("passes the data of --ci=%s to the drills", async ([flags, file, expected]) => {
+  writeDrills("etcd", ["a"]);
+
+  expect(await drillbook("init", ...`--ci=${flags}`.split(" ")), terminal().err()).toBe(0);
+  expect(readFileSync(join(terminal().cwd, file), "utf8")).toContain(expected);
+});
+
+test("refuses data that one of the drills would refuse", async () => {
+  writeDrills("etcd", ["plain"]);
+  writeDrills("kind", ["control-plane"]);
+
+  expect(await drillbook("init", "--ci=github", "--data=etcd.db")).toBe(2);
+  expect(terminal().err()).toContain("control-plane cannot start with an etcd backup");
 });
 
 test("names the drills that the Kubernetes Job skips because they need Docker", async () => {
@@ -77,6 +99,7 @@ test("reports a recorded failure and adds it to the history, although no shard h
 
   expect(stdout).toMatch(/^No shard finished[^]*FAILED/);
   expect(exitCode).toBe(1);
+  expect(readFileSync(join(cwd, "night/reports/summary.md"), "utf8")).toMatch(/^## 0 of 1 drill[^]*No shard finished/);
   expect(globSync(`night/drill-history/*/${runId}.json`, { cwd })).toHaveLength(1);
 });
 

@@ -1,10 +1,12 @@
 /** `init --ci`: the files of the nightly job. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { badInput, listOf, plural, printable, unique } from "../../core/index.ts";
+import { badInput, docsPath, listOf, plural, printable, unique } from "../../core/index.ts";
 import { listScenariosIn } from "../../runner/load/catalogue.ts";
 import { needsDocker } from "../../runner/load/needs.ts";
 import { readScenarios, type DrillSummary } from "../../runner/load/read-scenarios.ts";
+import { chooseCiData, type DataFlags } from "./choose-ci-data.ts";
+import type { Interview } from "./interview.ts";
 
 /** `maxShards` is the system's limit for a matrix, or else that of `--shard`. */
 const CI_SYSTEMS = {
@@ -33,7 +35,8 @@ export type CiSystem = keyof typeof CI_SYSTEMS;
 
 const DEFAULT_SHARDS = 4;
 
-interface CiJobOptions {
+interface CiJobOptions extends DataFlags {
+  readonly interview: Interview;
   readonly cwd: string;
   readonly drillsDir: string;
   /** Default: one for each drill, up to four. */
@@ -46,8 +49,9 @@ interface CiJob {
   readonly advice: readonly string[];
 }
 
-/** @throws DrillError `usage` if there are more shards than drills, or than the system allows. */
-export async function renderCiJob(system: CiSystem, { cwd, drillsDir, shards }: CiJobOptions): Promise<CiJob> {
+/** @throws DrillError `usage` if there are more shards than drills, or than the system allows, or for unfit data. */
+export async function renderCiJob(system: CiSystem, options: CiJobOptions): Promise<CiJob> {
+  const { cwd, drillsDir, interview, shards } = options;
   const { maxShards, nextStep, templateByFile } = CI_SYSTEMS[system];
   const drills = await readScenarios(listScenariosIn(drillsDir));
 
@@ -59,11 +63,20 @@ export async function renderCiJob(system: CiSystem, { cwd, drillsDir, shards }: 
     );
   }
 
+  // An existing job is kept, so its options would have no effect.
+  const [nightlyFile = ""] = Object.keys(templateByFile);
+  const isKept = existsSync(join(cwd, nightlyFile));
+  if (isKept && (options.size ?? options.data) !== undefined) {
+    throw badInput(`${nightlyFile} exists. Add the option to it yourself, or delete it first.`);
+  }
+  const dataOption = isKept ? "" : await chooseCiData(options, drills, interview);
+
   const shardNames = Array.from({ length: shardCount }, (_, index) => `${index + 1}/${shardCount}`);
   const render = (template: string): string =>
     readTemplate(template)
       .replace(/^( +)__SCRIPT__\n/m, (_, indent: string) => readTemplate("kubernetes.sh").replace(/^(?=.)/gm, indent))
       .replaceAll("__SHARDS__", shardNames.join(", "))
+      .replaceAll(/( ?)__OPTIONS__/g, dataOption === "" ? "" : `$1${dataOption}`)
       .replaceAll("__SHARD_COUNT__", String(shardCount))
       .replaceAll("__DRILLS__", relative(cwd, drillsDir) || ".");
 
@@ -75,6 +88,7 @@ export async function renderCiJob(system: CiSystem, { cwd, drillsDir, shards }: 
   return {
     files,
     advice: [
+      ...(dataOption.startsWith("--data") ? [adviseOnBackup(nightlyFile)] : []),
       ...noteBaseImages(drills),
       ...(system === "kubernetes" ? warnAboutDocker(drills) : []),
       ...(system === "kubernetes" ? warnAboutPackages(drills) : []),
@@ -82,6 +96,11 @@ export async function renderCiJob(system: CiSystem, { cwd, drillsDir, shards }: 
       nextStep,
     ].map(printable),
   };
+}
+
+function adviseOnBackup(nightlyFile: string): string {
+  const guide = docsPath("how-to/test-last-nights-backup.md");
+  return `In ${nightlyFile}, fetch the backup before the drills run. It holds your secrets, so don't commit it (${guide}).`;
 }
 
 function noteBaseImages(drills: readonly DrillSummary[]): readonly string[] {

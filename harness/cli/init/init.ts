@@ -1,5 +1,5 @@
 /** `init`: creates a config file, a drill and its runbook. Never overwrites a file. */
-import { existsSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { basename, dirname, join, parse, relative, resolve } from "node:path";
 import {
   CONFIG_FILE,
@@ -23,6 +23,7 @@ import type { Terminal } from "../../runner/terminal/index.ts";
 import { chooseDrill, type ChoiceFlags } from "./choices.ts";
 import { chooseName, describeNameProblem } from "./choose-name.ts";
 import { chooseHeadings, findSections, hasOtherPlan, splitLink } from "./choose-section.ts";
+import type { DataFlags } from "./choose-ci-data.ts";
 import { readTemplate, renderCiJob, type CiSystem } from "./ci-job.ts";
 import { Interview } from "./interview.ts";
 import { isCode, renderDrillModule, type DrillChoice } from "./drill-module.ts";
@@ -36,7 +37,7 @@ import { loadOutline, type OutlinedRunbook } from "../read/outline.ts";
 import { findOwnDrill, read, readRunbookText } from "../read/read.ts";
 
 /** The options of `init`. */
-export interface InitFlags extends ChoiceFlags {
+export interface InitFlags extends ChoiceFlags, DataFlags {
   /** The headings of the sections to drill. */
   readonly section?: readonly string[];
   /** The drill's name. */
@@ -44,6 +45,9 @@ export interface InitFlags extends ChoiceFlags {
   readonly ci?: CiSystem;
   readonly shards?: number;
 }
+
+/** The options that only apply to the CI job. */
+const CI_FLAGS = ["shards", "size", "data"] as const;
 
 /** Runs a drill with `--debug`. @returns the exit code. */
 type RunDrill = (name: string) => Promise<number>;
@@ -55,31 +59,68 @@ export async function init(
   terminal: Terminal,
   runDrill: RunDrill,
 ): Promise<number> {
-  if (flags.shards !== undefined && flags.ci === undefined) throw badInput("--shards needs --ci.");
+  const ciFlag = CI_FLAGS.find((name) => flags[name] !== undefined);
+  if (ciFlag !== undefined && flags.ci === undefined) throw badInput(`--${ciFlag} needs --ci.`);
 
-  if (runbook === undefined) return initExample(flags, terminal);
+  const { fault } = flags;
+  const start = async (): Promise<number> => {
+    if (runbook !== undefined) return initDrill(runbook, flags, terminal, runDrill);
+    return fault === undefined ? initExample(flags, terminal) : initDisaster(fault, flags, terminal, runDrill);
+  };
 
-  const howToContinue = "Your answers so far are saved. To continue, run the same command again.";
-  return untilCancelled(() => initDrill(runbook, flags, terminal, runDrill), terminal, howToContinue);
+  return untilCancelled(start, terminal, "Your answers so far are saved. To continue, run the same command again.");
 }
 
-async function initExample({ ci, shards, ...flags }: InitFlags, terminal: Terminal): Promise<number> {
+async function initExample({ ci, data, shards, size, ...flags }: InitFlags, terminal: Terminal): Promise<number> {
   if (Object.keys(flags).length > 0) {
-    throw badInput("These options need a runbook. Without one, init accepts only --ci and --shards.");
+    throw badInput("These options need a runbook or --fault. Otherwise, init accepts only --ci and its options.");
   }
 
   const project = new Project(terminal.cwd, []);
-  const context = { project, terminal, scenarioDir: folderOfDrill("quorum-loss", project), prompts: undefined };
+  const context = {
+    project,
+    terminal,
+    scenarioDir: folderOfDrill("quorum-loss", project),
+    prompts: promptsFor(terminal),
+  };
   addProjectFiles(context);
 
   if (ci === undefined || listScenariosIn(dirname(context.scenarioDir)).length === 0) addExample(context);
-  if (ci !== undefined) await addCiJob(ci, shards, context);
+  if (ci !== undefined) await addCiJob(ci, { data, shards, size }, context);
   return 0;
+}
+
+/** Asks for the disaster's runbook. If there is none yet, the drill gets an outline for the user to fill in. */
+async function initDisaster(fault: string, flags: InitFlags, terminal: Terminal, runDrill: RunDrill): Promise<number> {
+  const { cwd, stdout } = terminal;
+  const prompts = promptsFor(terminal);
+  const findProblem = (link: string): string | undefined =>
+    link === "" || existsSync(resolve(cwd, splitLink(link, cwd).file)) ? undefined : `There is no file ${link}.`;
+
+  const question = "Which runbook recovers from this disaster? Leave it empty to start a new one.";
+  const link = await prompts?.askUntilValid(question, "", findProblem);
+  if (link) return initDrill(link, flags, terminal, runDrill);
+
+  const file = join("runbooks", `${fault.replaceAll(/[^\w-]/g, "")}.md`);
+  const path = resolve(cwd, file);
+  if (existsSync(path)) return initDrill(file, flags, terminal, runDrill);
+
+  new Project(cwd, []).write(path, readTemplate("outline.md").replace("__FAULT__", parse(file).name));
+  try {
+    // An outline has no command that could take a backup, or need one.
+    return await initDrill(file, { ...(!prompts && { backup: "none" }), ...flags }, terminal, runDrill);
+  } finally {
+    const hasDrill = existsSync(defaultPlanPath(path));
+    const nextStep = `Write your steps into ${file}, and run: ${PROGRAM} init ${file}`;
+
+    if (hasDrill) stdout.write(`\n${nextStep}\n`);
+    else rmSync(path);
+  }
 }
 
 async function initDrill(
   link: string,
-  { ci, name: givenName, section = [], shards, ...flags }: InitFlags,
+  { ci, data, name: givenName, section = [], shards, size, ...flags }: InitFlags,
   terminal: Terminal,
   runDrill: RunDrill,
 ): Promise<number> {
@@ -111,7 +152,7 @@ async function initDrill(
   const exitCode = await completeDrill(runbook, choice, givenName, context);
   if (exitCode === exitCodeOf("interrupted")) return exitCode;
 
-  if (ci !== undefined) await addCiJob(ci, shards, context);
+  if (ci !== undefined) await addCiJob(ci, { data, shards, size }, context);
 
   const isReady = exitCode === 0 && todosIn(join(context.scenarioDir, "drill.ts"), cwd).length === 0;
   const runsNow = isReady && (await prompts?.confirm("Run the drill now? With --debug, it pauses if a step fails."));
@@ -284,9 +325,14 @@ function addExample(context: Context): void {
   terminal.stdout.write(`\nRun it: ${PROGRAM} run ${basename(scenarioDir)}\n`);
 }
 
-async function addCiJob(system: CiSystem, shards: number | undefined, context: Context): Promise<void> {
+async function addCiJob(
+  system: CiSystem,
+  flags: DataFlags & { readonly shards: number | undefined },
+  context: Context,
+): Promise<void> {
   const { cwd, stdout } = context.terminal;
-  const { advice, files } = await renderCiJob(system, { cwd, drillsDir: projectDrillsDir(cwd), shards });
+  const interview = new Interview(context.terminal, context.prompts);
+  const { advice, files } = await renderCiJob(system, { ...flags, cwd, drillsDir: projectDrillsDir(cwd), interview });
 
   for (const { content, path } of files) addFile(path, content, context);
   stdout.write(`\n${advice.join("\n")}\n`);

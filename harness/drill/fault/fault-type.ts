@@ -9,7 +9,7 @@ import {
 } from "../../sandbox/cluster/index.ts";
 import { badInput, parseInput, type OptionSchemas } from "../../core/index.ts";
 import type { Fault, FaultPlatform, Targets } from "./fault.ts";
-import { leavesQuorum, refersToLeader } from "./targets.ts";
+import { extentOf, leavesQuorum, refersToLeader } from "./targets.ts";
 import { checkWorkerTargets, hitsWorkers } from "./workers.ts";
 
 /** A typical use of a fault, which `init` offers. */
@@ -95,6 +95,7 @@ export function faultType<Options extends object | void = void>(
         requires,
         dependsOnLeader: refersToLeader(targets),
         sparesQuorum: "targets" in parsed && targets !== undefined && leavesQuorum(targets, platform),
+        ...("targets" in parsed && targets !== undefined && { extent: extentOf(targets, platform) }),
         ...create(options, platform),
         on,
       };

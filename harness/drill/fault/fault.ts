@@ -34,6 +34,8 @@ export interface Fault {
   readonly destroysAllData?: boolean;
   /** Set if the members that the fault does not hit are a majority. Only built-in faults with `targets` say so. @internal */
   readonly sparesQuorum?: boolean;
+  /** How many of the members the fault hits. Only built-in faults with `targets` say so. @internal */
+  readonly extent?: "all" | "majority" | "minority";
   /** Set if the fault makes a new cluster, so that nothing of the old one is checked. @internal */
   readonly replacesCluster?: true;
   /** Injects the fault again, so that `--debug` can try an edited runbook on the same cluster. @internal */
@@ -155,6 +157,7 @@ export interface FaultDefinition<T extends ChosenTargets = ChosenTargets> extend
   | "hasDamageProbe"
   | "name"
   | "nodes"
+  | "extent"
   | "on"
   | "repeat"
   | "replacesCluster"

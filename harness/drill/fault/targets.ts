@@ -41,6 +41,12 @@ export function leavesMinority(targets: Targets, platform: FaultPlatform): boole
   return countSpared(targets, platform) > 0 && !leavesQuorum(targets, platform);
 }
 
+/** How many of the members the targets are. */
+export function extentOf(targets: Targets, platform: FaultPlatform): "all" | "majority" | "minority" {
+  if (leavesQuorum(targets, platform)) return "minority";
+  return leavesMinority(targets, platform) ? "majority" : "all";
+}
+
 function countOf(selector: TargetSelector, members: number): number {
   const majority = Math.floor(members / 2) + 1;
   const counts = { one: 1, leader: 1, "a-follower": 1, followers: members - 1, minority: members - majority, majority };

@@ -4,6 +4,7 @@ import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
 import { DrillError, finishesWithin, messageOf, systemClock, type Clock } from "../../core/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
+import type { DrillCoverage } from "./drill-coverage.ts";
 
 /** A drill, or a placeholder for a drill.ts that failed to load (`loadError`). */
 export interface DrillSummary extends CatalogueEntry {
@@ -24,6 +25,16 @@ export interface DrillSummary extends CatalogueEntry {
   /** The members among which `--member` can choose. */
   readonly selectableMembers?: readonly string[];
   readonly expected?: "passed" | "failed";
+  /** What `--size` and `--data` may give it. Undefined if it takes neither. */
+  readonly startData?: { readonly maxBytes: number; readonly takesBackup: boolean } | undefined;
+  /** Only if the request has `coverageFrom`. */
+  readonly coverage?: DrillCoverage;
+}
+
+/** A drill.ts to import. */
+export interface ScenarioRequest extends CatalogueEntry {
+  /** Also reads each drill's runbook and site, which takes longer, and names them by their paths from this directory. */
+  readonly coverageFrom?: string;
 }
 
 /** The timeout for importing a drill.ts. That normally takes half a second, but up to 10 s on a heavily loaded host. */
@@ -42,7 +53,7 @@ const WORKER_MODULE_URL = new URL(`./read-scenarios-worker${extname(import.meta.
 
 /** Imports the drill.ts of each given folder and returns all their drills, in order. Only tests pass `clock`. */
 export async function readScenarios(
-  scenarios: readonly CatalogueEntry[],
+  scenarios: readonly ScenarioRequest[],
   clock?: Clock,
 ): Promise<readonly DrillSummary[]> {
   const drills: DrillSummary[] = [];

@@ -1,14 +1,21 @@
 import { drillName, selectableMembersOf, type Drill } from "../../drill/phases/index.ts";
+import { startDataRequestOf } from "../../sandbox/cluster/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
+import { coverageOf } from "./drill-coverage.ts";
 import { filesOfDrill, programsOfDrill } from "./drill-inputs.ts";
 import { loadScenario, runbookFileOf } from "./load-scenario.ts";
-import type { DrillSummary } from "./read-scenarios.ts";
+import type { DrillSummary, ScenarioRequest } from "./read-scenarios.ts";
 import { needsOf, runnerPackagesOf } from "./needs.ts";
 
 /** Imports a drill.ts in this thread, and describes its drills. `readScenarios` also survives one that hangs. */
-export async function summarizeScenario(scenario: CatalogueEntry): Promise<readonly DrillSummary[]> {
+export async function summarizeScenario(scenario: ScenarioRequest): Promise<readonly DrillSummary[]> {
   const drills = await loadScenario(scenario);
-  return drills.map((drill) => summarizeDrill(drill, scenario));
+  const { coverageFrom } = scenario;
+
+  return Array.fromAsync(drills, async (drill) => ({
+    ...summarizeDrill(drill, scenario),
+    ...(coverageFrom !== undefined && { coverage: await coverageOf(scenario, drill, coverageFrom) }),
+  }));
 }
 
 /** Describes one of the drills of a drill.ts. */
@@ -27,5 +34,11 @@ export function summarizeDrill(drill: Drill, scenario: CatalogueEntry): DrillSum
     files: filesOfDrill(scenario, drill),
     selectableMembers: selectableMembersOf(drill),
     expected: drill.expected.kind,
+    startData: startDataOf(drill),
   };
+}
+
+function startDataOf({ fault, platform }: Drill): DrillSummary["startData"] {
+  const request = fault.replacesCluster ? undefined : startDataRequestOf(platform);
+  return request && { maxBytes: request.limit?.bytes ?? Infinity, takesBackup: request.takesSnapshot };
 }

@@ -1,28 +1,35 @@
-/** `history`: appends new runs to the history and shows each drill's trend. */
+/** `history`: appends new runs to the history and says whether the project is ready. */
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { badInput, messageOf, PROGRAM } from "../../core/index.ts";
 import {
-  renderHistory,
+  answerOf,
+  DEFAULT_MAX_AGE_MS,
   renderHistoryPage,
   renderMetrics,
-  trendsOf,
+  type Answer,
   type HistoryLinks,
+  type ProjectDrill,
 } from "../../analysis/history/index.ts";
 import { RUN_RECORD, type RunRecord } from "../../analysis/judge/index.ts";
+import { listProjectScenarios } from "../affected/select.ts";
 import { historyDir } from "../load/catalogue.ts";
+import { readScenarios } from "../load/read-scenarios.ts";
 import { judgeStoredRun } from "./stored-run.ts";
 import {
   ALLURE_PAGE,
   LEDGER_FILE,
   listRunFolders,
   namesIn,
+  RECORD_FILE,
   REPORT_FILE,
   RESULT_FILE,
   suiteTimestamp,
   writeAtomically,
 } from "./run-folder.ts";
 import { recordOf } from "./record.ts";
+import { readJsonOrNull } from "./past-runs.ts";
+import { listUnstartedRuns } from "./unstarted-runs.ts";
 
 /** A run without a result was killed if its ledger has been silent for this long. It may have run on another host. */
 const SILENCE_MS = 15 * 60_000;
@@ -42,13 +49,14 @@ function readHistory(cwd: string): RunRecord[] {
 interface HistoryOptions {
   readonly out: string;
   readonly cwd: string;
+  /** A drill whose last run is older is stale. */
+  readonly maxAgeMs?: number | undefined;
   /** Is told of each run that was left out. */
   readonly note: (text: string) => void;
 }
 
 interface HistoryUpdate {
-  /** Each drill's trend, as text. */
-  readonly trends: string;
+  readonly answer: Answer;
   readonly addedCount: number;
   readonly totalCount: number;
   readonly hasUnreadableRun: boolean;
@@ -56,9 +64,12 @@ interface HistoryUpdate {
 
 /** Appends new runs to the history, leaving existing records unchanged. Writes history.html and metrics.prom to `out`. */
 export async function updateHistory(options: HistoryOptions): Promise<HistoryUpdate> {
-  const { cwd, note, out } = options;
+  const { cwd, maxAgeMs = DEFAULT_MAX_AGE_MS, note, out } = options;
   const outDir = resolve(cwd, out);
   const records = readHistory(cwd);
+  const earlierCount = records.length;
+
+  records.push(...addUnstartedRuns(outDir, cwd));
   const recordedRunIds = new Set(records.map(({ runId }) => runId));
   const newFolders = listRunFolders(outDir).filter((folder) => !recordedRunIds.has(basename(folder)));
 
@@ -73,22 +84,44 @@ export async function updateHistory(options: HistoryOptions): Promise<HistoryUpd
     }
   }
 
-  if (records.length === 0) {
+  const project = await readProject(cwd);
+  if (records.length === 0 && project.length === 0) {
     throw badInput(`There are no runs in ${out} or ${historyDir(cwd)}. Start with: ${PROGRAM} run DRILL`);
   }
 
-  const trends = trendsOf(records);
-  const now = new Date();
+  const answer = answerOf(records, project, { now: new Date(), maxAgeMs });
   // history.html quotes findings, so only its owner may read it. metrics.prom must be readable by other users.
-  writeAtomically(join(outDir, "history.html"), renderHistoryPage(trends, now, findLinks(outDir)), 0o600);
-  writeAtomically(join(outDir, "metrics.prom"), await renderMetrics(trends));
+  writeAtomically(join(outDir, "history.html"), renderHistoryPage(answer, findLinks(outDir)), 0o600);
+  writeAtomically(join(outDir, "metrics.prom"), await renderMetrics(answer.trends));
 
-  return {
-    trends: renderHistory(trends, now),
-    addedCount: records.length - recordedRunIds.size,
-    totalCount: records.length,
-    hasUnreadableRun,
-  };
+  return { answer, addedCount: records.length - earlierCount, totalCount: records.length, hasUnreadableRun };
+}
+
+/** Lists the drills that the nightly job would run. */
+async function readProject(cwd: string): Promise<readonly ProjectDrill[]> {
+  const drills = await readScenarios(listProjectScenarios(cwd).map((entry) => ({ ...entry, coverageFrom: cwd })));
+  return drills.map(({ coverage, id }) => ({ id, ...coverage }));
+}
+
+/** Without these, a drill that could not run tonight would show last night's pass. Returns the new ones. */
+function addUnstartedRuns(outDir: string, cwd: string): readonly RunRecord[] {
+  const added: RunRecord[] = [];
+
+  for (const { name, record } of listUnstartedRuns(outDir)) {
+    if (existsSync(recordFileOf(record, name, cwd))) continue;
+
+    saveRecord(record, name, cwd);
+    added.push(record);
+  }
+  return added;
+}
+
+function recordFileOf({ drillId }: RunRecord, name: string, cwd: string): string {
+  return join(historyDir(cwd), drillId, `${name}.json`);
+}
+
+function saveRecord(record: RunRecord, name: string, cwd: string): void {
+  writeAtomically(recordFileOf(record, name, cwd), `${JSON.stringify(record, null, 2)}\n`);
 }
 
 /** The history outlives the runs' folders, so only some of its runs have a report. */
@@ -107,18 +140,19 @@ function startOf(folder: string): string {
   return suiteTimestamp(folder) ?? folder;
 }
 
-/**
- * Returns undefined for a run that was skipped, is an experiment or a recording, had manual intervention, or may still
- * be running.
- */
+/** Returns undefined for a run that did not start, is an experiment, a practice or a recording, or may still be running. */
 async function addRun(folder: string, { cwd, note, out }: HistoryOptions): Promise<RunRecord | undefined> {
   const runId = basename(folder);
   const runDir = resolve(cwd, out, folder);
   const wasFinished = isFinished(runDir);
   if (!wasFinished && !existsSync(join(runDir, LEDGER_FILE))) return undefined;
 
+  // An experiment never enters the history, so it would be judged again each time.
+  const { control = "none" } = readJsonOrNull<RunRecord>(join(runDir, RECORD_FILE)) ?? {};
+  if (control !== "none") return undefined;
+
   const { ledger, result } = await judgeStoredRun(runDir);
-  if (result.control !== "none" || result.person || result.isRecording) return undefined;
+  if (result.control !== "none" || ledger.header.isPractice || result.isRecording) return undefined;
 
   const lastEntryMs = Date.parse(result.startedAt) + (ledger.entries.at(-1)?.atMs ?? 0);
   if (!wasFinished && Date.now() - lastEntryMs < SILENCE_MS) {
@@ -131,7 +165,7 @@ async function addRun(folder: string, { cwd, note, out }: HistoryOptions): Promi
     throw new Error(`its ledger is that of ${record.runId}.`);
   }
 
-  writeAtomically(join(historyDir(cwd), record.drillId, `${runId}.json`), `${JSON.stringify(record, null, 2)}\n`);
+  saveRecord(record, runId, cwd);
   return record;
 }
 

@@ -1,5 +1,5 @@
-import { relative } from "node:path";
-import { isInside, pathForDisplay, PROGRAM, shellJoin } from "../../core/index.ts";
+import { basename, relative } from "node:path";
+import { formatLimit, isInside, pathForDisplay, PROGRAM, shellJoin } from "../../core/index.ts";
 import { mapSnapFiles } from "../with-values.ts";
 import { availableDrills } from "../load/catalogue.ts";
 import type { RunRequest } from "../request.ts";
@@ -32,4 +32,17 @@ export function rerunCommandOf(request: RunRequest, cwd: string): string | undef
   if (control !== "none") args.push("--controls", control);
 
   return `${PROGRAM} run ${shellJoin(args)}`;
+}
+
+/** The options that set a run's conditions apart from the drill's own, except for its data. Files have no directory. */
+export function describeConditions(request: RunRequest): string {
+  const { load, rate, reaction, upgrade, with: values = {} } = request;
+  const names = Object.entries(mapSnapFiles(values, (file) => basename(file)));
+  const options = names.map(([name, value]) => `--with ${name}=${value}`).toSorted();
+
+  if (rate !== undefined) options.push(`--rate ${rate}`);
+  if (load !== undefined) options.push(`--load ${basename(load)}`);
+  if (reaction !== undefined) options.push(`--reaction ${formatLimit(reaction)}`);
+  if (upgrade === true) options.push("--upgrade");
+  return options.join(" ");
 }

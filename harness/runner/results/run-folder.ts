@@ -106,7 +106,12 @@ let lastRunSuffix = randomInt(RUN_SUFFIX_COUNT);
 /** A new run id, e.g. `20261121T160501Z-etcd-quorum-loss-a1b2`. Ids sort by time. */
 export function newRunId(drillId: string, now: Date = new Date()): string {
   lastRunSuffix = (lastRunSuffix + 1) % RUN_SUFFIX_COUNT;
-  return `${formatTimestamp(now)}-${drillId}-${lastRunSuffix.toString(16).padStart(4, "0")}`;
+  return runIdOf(drillId, now, lastRunSuffix.toString(16).padStart(4, "0"));
+}
+
+/** @param suffix four hexadecimal digits, which tell apart the runs that start in the same second. */
+export function runIdOf(drillId: string, start: Date, suffix: string): string {
+  return `${formatTimestamp(start)}-${drillId}-${suffix}`;
 }
 
 /** A new id for a suite (several runs with one verdict), e.g. `suite-20261121T160501Z-a1b2`. Never like a run id. */

@@ -34,6 +34,8 @@ import type { MessageFromWorker, StartPayload } from "./messages.ts";
 import { recordEarlierInstall, recordInstall } from "./record-install.ts";
 import { isAlwaysForwarded } from "../progress-entry.ts";
 import type { WorkerRequest } from "../request.ts";
+import { digestsOfRun } from "../load/drill-digests.ts";
+import { describeConditions } from "../results/rerun-command.ts";
 import { LEDGER_FILE } from "../results/run-folder.ts";
 
 /** How often free disk space is checked. Writes can use up the reserve (MIN_FREE_MB in disks.ts) in about 1 s. */
@@ -67,6 +69,9 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
   const specOptions = { settings, control, runbookKind, load, runbook, isPractice: request.practice };
   const substrate = SUBSTRATES[request.substrate];
   const environment = environmentRecord(payload, substrate.describeHost());
+
+  const digests = await digestsOfRun(request.drill, prepared.drill);
+  const conditions = describeConditions(request);
 
   const hidesOutput = secretSources.length > 0;
   const evidenceDir = privateEvidenceDirOf(runId);
@@ -103,6 +108,8 @@ export async function recordRun(prepared: PreparedRun, payload: StartPayload, wo
     ...(earlierAttempts && { earlierAttempts }),
     ...(jobs > 1 && { jobs }),
     ...(origin && { origin }),
+    ...(digests && { digests }),
+    ...(conditions !== "" && { options: conditions }),
     ...(hidesOutput && { secretSources }),
   };
   using ledger = openFilteredLedger(filter, join(runDir, LEDGER_FILE), fullHeader);

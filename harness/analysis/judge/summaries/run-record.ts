@@ -1,12 +1,12 @@
 /** The one summary of a run. It is the run's record.json, an entry of a suite, and a file of the history. */
 import { z } from "zod";
 import { matchesVersion, OUTCOMES_WORST_FIRST, worstOutcome } from "../../../core/index.ts";
-import { CONTROLS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../../../ledger/index.ts";
+import { CONTROLS, DRILL_DIGESTS, RUNBOOK_KINDS, type CheckId, type LedgerHeader } from "../../../ledger/index.ts";
 import { followsFromDefect } from "../result/defect.ts";
 import { figuresOf, timeAfterFaultMs, type Figures, type Recovery } from "../result/figures.ts";
 import type { Reason } from "../outcome.ts";
 import type { DrillResult } from "../result/result.ts";
-import { hasPassed } from "../failure/severity.ts";
+import { hasPassed, isAboutLostData } from "../failure/severity.ts";
 
 const text = z.string();
 const ms = z.number();
@@ -82,6 +82,23 @@ export const RUN_RECORD = z.object({
   runbookEndMs: ms.nullish(),
   /** From the run's start to its last ledger entry. */
   durationMs: ms.nullable(),
+  /** Releases up to 0.8.0 omit this and all fields below it. */
+  title: text.optional(),
+  /** These two are as in the ledger's header. */
+  digests: DRILL_DIGESTS.optional(),
+  options: text.optional(),
+  /** How the run counts towards its own RTO, as in `rto`. A `slow` run has no reliable result, but counts as a miss. */
+  rtoClass: z.enum(["met", "missed", "slow", "invalid"]).optional(),
+  /** The time that counts against the RTO, although the run did not spend it. */
+  assumedMs: ms.optional(),
+  /** The recovery point objective. */
+  rpoMs: ms.nullish(),
+  /** How much of the latest data is lost, if that is all of the loss. */
+  lostSpanMs: ms.optional(),
+  /** Set if a check has failed because of lost data, which `lostWrites` may not cover. */
+  hasLostData: z.literal(true).optional(),
+  /** Set if a person took part in the run. */
+  wasHelped: z.literal(true).optional(),
 });
 export type RunRecord = z.infer<typeof RUN_RECORD>;
 
@@ -113,7 +130,7 @@ export function runRecord(
   const outcomes = [expected?.countsAs ?? result.outcome, ...reasons.map(({ outcome }) => outcome)];
   if (problems.length > 0) outcomes.push("broken");
 
-  const isRunValid = result.notes.length === 0 && problems.length === 0;
+  const isRunValid = result.notes.length === 0 && problems.length === 0 && result.person === undefined;
   const isTimeDisturbed = result.measurements.timeDisturbance !== undefined;
   const isTimeReliable = isRunValid && !isTimeDisturbed && TIMING_PRECONDITIONS.every((id) => hasPassed(result, id));
 
@@ -142,6 +159,29 @@ export function runRecord(
     ...dataFactsOf(result),
     ...alertAndRunbookMs(result),
     durationMs: Math.round(Object.values(conditions.timeSpentMs).reduce((sum, part) => sum + part)),
+    ...identityOf(result, header),
+    ...lossFactsOf(result),
+  };
+}
+
+/** Which version of the drill ran, and under which conditions. */
+function identityOf({ person, title }: DrillResult, header: LedgerHeader | undefined): Partial<RunRecord> {
+  return {
+    title,
+    ...(header?.digests && { digests: header.digests }),
+    ...(header?.options !== undefined && { options: header.options }),
+    ...(person && { wasHelped: true }),
+  };
+}
+
+function lossFactsOf(result: DrillResult): Pick<RunRecord, "hasLostData" | "lostSpanMs" | "rpoMs"> {
+  const { mainLoss, objectives } = figuresOf(result);
+  const hasLostData = result.findings.some((finding) => finding.outcome === "failed" && isAboutLostData(finding));
+
+  return {
+    rpoMs: objectives.rpo?.limit ?? null,
+    ...(mainLoss.spanMs !== undefined && { lostSpanMs: mainLoss.spanMs }),
+    ...(hasLostData && { hasLostData }),
   };
 }
 

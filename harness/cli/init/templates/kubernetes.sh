@@ -84,7 +84,7 @@ case "${1-}" in
 clone) clone ;;
 install) install_packages ;;
 run-shards) run_shards ;;
-shard) run_packaged_step shard "__DRILLS__" ;; # append any options for `drillbook run`
+shard) run_packaged_step shard "__DRILLS__" __OPTIONS__ ;; # append any options for `drillbook run`
 report) run_packaged_step report ;;
 *)
   echo "Usage: $0 clone | install | run-shards | shard | report" >&2
