@@ -15,6 +15,6 @@ test.for([
   }
 });
 
-test("names an indentation of no-break spaces", () => {
-  expect(() => parseYaml("a.yaml", "hosts:\n\u00a0\u00a0kv-1: {}\n")).toThrow(/a\.yaml:2: .*U\+00A0/);
+test.for(["", "  kv-2: {}\n"])("names an indentation of no-break spaces before %j", (rest) => {
+  expect(() => parseYaml("a.yaml", `hosts:\n\u00a0\u00a0kv-1: {}\n${rest}`)).toThrow(/a\.yaml:2: .*U\+00A0/);
 });

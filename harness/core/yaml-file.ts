@@ -46,7 +46,9 @@ export function parseYaml(file: string, text: string): YamlFile {
   const document = parseDocument(text, { schema: "failsafe", lineCounter, prettyErrors: false, logLevel: "error" });
   const [error] = document.errors;
   if (error !== undefined) {
-    const { line } = lineCounter.linePos(error.pos[0]);
+    // The parser may notice an indentation of no-break spaces only on another line.
+    const indentationOffset = text.search(/^ *\u00a0/m);
+    const { line } = lineCounter.linePos(indentationOffset === -1 ? error.pos[0] : indentationOffset);
     throw badInput(withTypographyProblem(`${file}:${line}: ${error.message}.`, text, line));
   }
 

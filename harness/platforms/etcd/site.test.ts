@@ -159,6 +159,7 @@ test.for<readonly [Variation, string]>([
   [{ files: { [`hosts/a${UNIT}`]: "[Service]\nExecStart=/usr/bin/docker start kv\n" } }, "finds no start of etcd"],
   [{ args: "--initial-cluster m1=http://a:7001,m3=http://backup:7001" }, "no unit of backup starts etcd"],
   [{ lines: "Environment=ETCD_NAME=m1" }, "both --name and ETCD_NAME"],
+  [{ files: { "site.yaml": "hosts: { a: , b: }\nvariables:\n  CA: “/ca.pem”" } }, "typographic quote"],
   [{ lines: "Type=forking" }, "Type=forking"],
   [{ lines: "[Unit]\nRequires=network-online.target data.mount" }, "names data.mount, which the site lacks"],
   [{ args: "--listen-peer-urls http://127.0.0.1:7001" }, "listens for peers only on loopback"],

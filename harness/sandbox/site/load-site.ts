@@ -52,7 +52,12 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
   refuse(installerShapeProblems(value));
   refuse(schemaProblems(SITE_SCHEMA, value ?? {}));
   const yaml = SITE_SCHEMA.parse(value ?? {});
-  refuse([...hostProblems(yaml), ...folderProblems(yaml, folder), ...fileProblems(yaml, folder)]);
+  refuse([
+    ...hostProblems(yaml),
+    ...variableProblems(yaml),
+    ...folderProblems(yaml, folder),
+    ...fileProblems(yaml, folder),
+  ]);
   refuse([...installProblems(yaml, folder)]);
 
   const hosts = Object.entries(yaml.hosts).map(([name, host]): SiteHost => ({
@@ -135,6 +140,14 @@ function* hostProblems({ certificates = [], hosts }: SiteYaml): Generator<Proble
     if (unknown === undefined) continue;
 
     yield { path: ["certificates", index, "on"], message: unknownName("host", unknown, machines) };
+  }
+}
+
+/** YAML takes typographic quotes for a part of the value. */
+function* variableProblems({ variables = {} }: SiteYaml): Generator<Problem> {
+  for (const [name, value] of Object.entries(variables)) {
+    if (/^[“„‘].*[”“’]$/.test(value))
+      yield { path: ["variables", name], message: "the quotes would be part of the value." };
   }
 }
 
