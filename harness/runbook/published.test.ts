@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, type TestContext } from "vitest";
 import { lint } from "./lint/index.ts";
+import { withPossibleCommands } from "./markdown/blocks.ts";
 import { blocksOf } from "./markdown/markdown.ts";
 
 const MICROK8S = "000_970eea31aa6609f6.txt";
@@ -29,7 +30,7 @@ test.for([
   [DECKHOUSE, "25 31 40 57 86 99 108 128 142 158"],
   [DRUID, "39 47 53 59 63 78 80 96 102 112 113 119 124 130 138"],
 ] as const)("finds each command of %s", ([file, planned], context) => {
-  const commands = blocksOf(source(context, file).text, file).flatMap((block) => block.commands);
+  const commands = blocksOf(source(context, file).text, file).flatMap((block) => withPossibleCommands(block).commands);
   expect(commands.map(({ line }) => line).join(" ")).toBe(planned);
 });
 

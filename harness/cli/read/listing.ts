@@ -4,7 +4,7 @@ import type { Drill } from "../../drill/phases/index.ts";
 import {
   describeMachines,
   earlyStartLinesOf,
-  blocksOf,
+  pageOf,
   savedValuesOf,
   stripMarkup,
   type Block,
@@ -73,7 +73,7 @@ export function planListing(
   drill: Drill | null,
   env: RunEnv | null,
 ): readonly string[] {
-  const blocks = blocksOf(source.text, source.file);
+  const blocks = pageOf(source);
   const blockIndexByLine = new Map(blocks.map(({ line }, index) => [line, index]));
   const earlyStarts = env === null ? [] : earlyStartLinesOf(plan, env);
   const context = { source, env, blocks, blockIndexByLine, earlyStarts };
@@ -181,9 +181,9 @@ export function departuresOf(commands: readonly WrittenCommand[], { plan }: Runb
 }
 
 /** The plan's commands with their machines, and all other text of the runbook. */
-export function contentOf({ file, text }: RunbookSource, { plannedCommands }: Plan): readonly Numbered[] {
+export function contentOf(source: RunbookSource, { plannedCommands }: Plan): readonly Numbered[] {
   const running = new Set(plannedCommands.filter(({ isOwnText }) => isOwnText).map(({ line }) => line));
-  const prose = blocksOf(text, file).flatMap((block) => {
+  const prose = pageOf(source).flatMap((block) => {
     const runningCommands = block.commands.filter(({ line }) => running.has(line));
     const rest = runningCommands
       .reduce((remaining, command) => remaining.replace(command.text, ""), block.text)

@@ -5,10 +5,10 @@ import { resolvePlan } from "../../runbook/index.ts";
 import { findInstalledEtcd } from "./find-etcd.ts";
 import { findMistakesInMarkdown } from "./mistakes.ts";
 
-const RUNBOOK = {
-  file: "r.md",
-  text: "```sh\netcdctl snapshot restore a.db --data-dir /var/lib/etcd\nkubectl get nodes\n```\n",
-};
+const RUNBOOK = sourceOf(
+  "```sh\netcdctl snapshot restore a.db --data-dir /var/lib/etcd\nkubectl get nodes\n```\n",
+  null,
+);
 const ALL = { targets: "all" } as const;
 
 test.for([

@@ -7,12 +7,12 @@ import {
   callsIn,
   findMissingImports,
   blockOf,
-  blocksOf,
   ignoredLinesOf,
+  pageOf,
   snippetsOf,
   type Code,
   type PlannedCommand,
-  type RunbookText,
+  type RunbookSource,
 } from "../../runbook/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import { programsMissingInVersion } from "../../sandbox/cluster/index.ts";
@@ -29,7 +29,7 @@ export interface Mistakes {
 
 /** Checks the text, except for comments and what the plan skips. The commands that the plan runs have its values. */
 export async function findMistakesInMarkdown(
-  source: RunbookText,
+  source: RunbookSource,
   plannedCommands: readonly PlannedCommand[],
   drill: Drill | null,
   findEtcd: EtcdFinder,
@@ -38,7 +38,7 @@ export async function findMistakesInMarkdown(
   const ownCommands = plannedCommands.filter(({ isOwnText }) => isOwnText);
   const plannedByLine = new Map(ownCommands.map(({ command, line }) => [line, command]));
 
-  const blocks = withinLimits(file, () => blocksOf(text, file));
+  const blocks = withinLimits(file, () => pageOf(source));
   const etcdCalls = withinLimits(file, () => {
     const commands = blocks.flatMap((block) => block.commands);
     const calls = commands.flatMap(({ line, text: written }) =>

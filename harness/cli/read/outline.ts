@@ -1,6 +1,6 @@
 /** Loads a runbook of any form, as far as `init` and `read` need it before there is a drill. */
 import { resolve } from "node:path";
-import { blocksOf, formOf, loadCode, type Block, type Code } from "../../runbook/index.ts";
+import { blocksOf, formOf, loadCode, withPossibleCommands, type Block, type Code } from "../../runbook/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 
 export interface OutlinedRunbook {
@@ -18,6 +18,6 @@ export function loadOutline(file: string, text: string, cwd: string): OutlinedRu
 
   return withinLimits(file, () => {
     const code = formOf(path) === null ? undefined : loadCode(path, file);
-    return { file, text, code, blocks: code === undefined ? blocksOf(text, file) : [] };
+    return { file, text, code, blocks: code === undefined ? blocksOf(text, file).map(withPossibleCommands) : [] };
   });
 }

@@ -1,5 +1,6 @@
 /** `read` for a runbook whose platform Drillbook does not support. */
 import { EXIT_USAGE, formatDiagnostic } from "../../core/index.ts";
+import { defaultPlanPath, parsePlan, type RunbookSource } from "../../runbook/index.ts";
 import { whyNotDrillable } from "../../runbook/lint/index.ts";
 import { withinLimits } from "../../runner/load/within-limits.ts";
 import { EXIT_MISTAKES, failsOn, print, type ReadContext } from "./command.ts";
@@ -18,7 +19,7 @@ export async function readUndrillable(text: string, context: ReadContext): Promi
   const findEtcd = etcdFinderFor(context);
   const { checkedWith, mistakes } =
     runbook.code === undefined
-      ? await findMistakesInMarkdown({ file, text }, [], null, findEtcd)
+      ? await findMistakesInMarkdown(withoutPlan(file, text), [], null, findEtcd)
       : await findMistakesInCode(runbook.code, context.project, null, findEtcd);
 
   const paragraphs = [[formatDiagnostic(refusal)], mistakes.map(formatMistake)];
@@ -28,4 +29,8 @@ export async function readUndrillable(text: string, context: ReadContext): Promi
 
   const isOnlyLinted = failOn !== undefined && !write && !accept;
   return isOnlyLinted ? 0 : EXIT_USAGE;
+}
+
+function withoutPlan(file: string, text: string): RunbookSource {
+  return { file, text, scripts: {}, ...parsePlan(defaultPlanPath(file), null) };
 }

@@ -27,9 +27,16 @@ export const PLACEHOLDER: RegExp =
 /**
  * Extracts the commands from a code block, in order.
  * @param isShell whether the fence names a shell. If not, a block that begins with sample output has no commands.
+ * @param withPrompt rewrites a line on which a command may start, so that `promptOf` knows its prompt.
  */
-export function commandsOf(block: string, firstLine: number, isShell = true): BlockContent {
-  const lines = normalizeRootPrompts(block.split("\n"), isShell);
+export function commandsOf(
+  block: string,
+  firstLine: number,
+  isShell: boolean,
+  withPrompt: (line: string, nextLine: string | undefined) => string = (line) => line,
+): BlockContent {
+  const writtenLines = block.split("\n");
+  const lines = writtenLines.map((line, index) => withPrompt(line, writtenLines[index + 1]));
   // A prompt inside a here-document does not count.
   const firstPromptIndex = lines.findIndex((line) => hasPrompt(line) || line.includes("<<"));
   const usesPrompts = hasPrompt(lines[firstPromptIndex] ?? "");
@@ -42,7 +49,7 @@ export function commandsOf(block: string, firstLine: number, isShell = true): Bl
   let isInTable = false;
 
   for (let index = 0; index < lines.length; index++) {
-    const text = withContinuedRootPrompt(lines[index] ?? "", lines[index + 1]);
+    const text = lines[index] ?? "";
     const line = firstLine + index;
     isInTable = isTableHeader(text) || (isInTable && continuesTable(text));
 
@@ -60,7 +67,7 @@ export function commandsOf(block: string, firstLine: number, isShell = true): Bl
       continue;
     }
 
-    const commandLines = linesOfFirstCommand([text, ...lines.slice(index + 1)], usesPrompts);
+    const commandLines = linesOfFirstCommand([text, ...writtenLines.slice(index + 1)], usesPrompts);
     const host = promptOf(text)?.host ?? null;
     commands.push({ line, text: commandLines.join("\n").trimEnd(), host, comment: comment.trim() });
     comment = "";
@@ -94,45 +101,6 @@ function linesOfFirstCommand([first = "", ...following]: readonly string[], uses
     lines.push(usesPrompts ? line.replace(/^> /, "") : line);
   }
   return lines;
-}
-
-/** A `#` before what can start a command, unlike a sentence or a flag. */
-const HASH_BEFORE_COMMAND = /^\s*#\s*(?=[a-z./]|[A-Z][A-Z\d_]*=)/;
-const OPEN_END = /(?:\\|&&|\|\||; do|; then|<<-? ?["']?[A-Z]+["']?(?: *>.*)?)\s*$/;
-
-/**
- * Turns the `#` of `# mv a b && \` into a prompt if the next line is no comment. Otherwise only the second half of the
- * command would run.
- */
-function withContinuedRootPrompt(line: string, nextLine = ""): string {
-  const isContinued = OPEN_END.test(line) || (line.trimEnd().endsWith("|") && startsWithProgram(line));
-  return isContinued && /^\s*[^\s#]/.test(nextLine) ? line.replace(HASH_BEFORE_COMMAND, "$ ") : line;
-}
-
-/** The indexes of the lines that continue a command after root's prompt. */
-function rootContinuationsIn(lines: readonly string[]): ReadonlySet<number> {
-  const indexes = new Set<number>();
-
-  for (const [index, line] of lines.entries()) {
-    const prompted = withContinuedRootPrompt(line, lines[index + 1]);
-    if (prompted === line) continue;
-
-    const { length } = linesOfFirstCommand([prompted, ...lines.slice(index + 1)], true);
-    for (let offset = 1; offset < length; offset++) indexes.add(index + offset);
-  }
-  return indexes;
-}
-
-/** Treats `# ` as root's prompt instead of a comment if every command in the block starts with `# `. */
-function normalizeRootPrompts(lines: readonly string[], isShell: boolean): readonly string[] {
-  const continuations = rootContinuationsIn(lines);
-  const isCommand = (line: string): boolean =>
-    startsWithProgram(line) || isBareCommand(line) || (isShell && /^[a-z./]/.test(line) && !looksLikeOutput(line));
-  const commands = lines.filter((line, index) => !continuations.has(index) && isCommand(line));
-
-  const usesHashAsPrompt = commands.length > 0 && commands.every((line) => line.startsWith("# "));
-  if (!usesHashAsPrompt) return lines;
-  return lines.map((line, index) => (continuations.has(index) ? line : line.replace(/^# (?![A-Z][a-z])/, "$ ")));
 }
 
 /** Whether the command continues on the next line, e.g. after a backslash, an open quote or a here-document. */

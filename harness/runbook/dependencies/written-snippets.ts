@@ -5,11 +5,10 @@ import { hiddenSnippetsOf, snippetsOf } from "../code/snippets.ts";
 import { shellsAfter } from "../commands/shells.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import type { Block } from "../markdown/blocks.ts";
-import { blocksOf } from "../markdown/markdown.ts";
 import { snippetOf } from "../plan/check-commands.ts";
 import { UNANSWERED, type RunbookSource } from "../plan/plan-file.ts";
 import { buildPlan, wholeWord } from "../plan/plan.ts";
-import { unskippedBlocks } from "../plan/skipped-text.ts";
+import { pageOf, unskippedBlocks } from "../plan/skipped-text.ts";
 import type { PlannedCommand } from "../plan/planned-command.ts";
 
 /** Such as `<member name>` or `{{ host }}`. */
@@ -30,7 +29,7 @@ export function writtenSnippetsOfCode(code: Code): readonly Snippet[] {
 export function writtenSnippetsOfMarkdown(source: RunbookSource): readonly Snippet[] {
   const { plannedCommands } = buildPlan(source);
   const running = plannedCommands.filter(({ entry, how }) => how !== "skipped" && entry.snapshot === undefined);
-  const written = blocksOf(source.text, source.file).flatMap(unplannedCommandsOf);
+  const written = pageOf(source).flatMap(unplannedCommandsOf);
   const others = written.filter(({ line }) => !running.some((planned) => planned.isOwnText && planned.line === line));
 
   const blockLines = new Set(unskippedBlocks(source).map(({ line }) => line));

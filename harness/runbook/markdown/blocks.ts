@@ -1,4 +1,5 @@
 /** The paragraphs and code blocks of a runbook, and how a plan quotes them. */
+import type { RootPromptReading } from "../commands/root-prompt.ts";
 import type { BlockContent } from "../commands/split.ts";
 import { CODE_DIRECTIVE } from "./dialects.ts";
 
@@ -21,6 +22,8 @@ export interface Block extends BlockContent {
   readonly items: readonly string[];
   /** Set only if the block is not closed: the line of the next opening fence, or its own last line. */
   readonly unclosedAt?: number;
+  /** Set if some of its comments would be commands, were `#` root's prompt. */
+  readonly rootPrompt?: RootPromptReading | undefined;
 }
 
 /** A code block as the parser gives it. Lines count from 1. */
@@ -47,8 +50,14 @@ export function languageOf(info: string): string {
 
 const OUTPUT_LANGUAGES = new Set(["", ..."text txt plain plaintext console output log json".split(" ")]);
 
+/** The block with all that may be a command, before a plan has said what `#` means. Never use it to decide what runs. */
+export function withPossibleCommands(block: Block): Block {
+  return block.rootPrompt?.isPlausible === true ? { ...block, ...block.rootPrompt.content } : block;
+}
+
 /** Whether a code block has no commands, and its fence names no language in which a step could be written. */
-export function isSampleOutput({ commands, info = "" }: Block): boolean {
+export function isSampleOutput(block: Block): boolean {
+  const { commands, info = "" } = withPossibleCommands(block);
   return commands.length === 0 && OUTPUT_LANGUAGES.has(languageOf(info).toLowerCase());
 }
 

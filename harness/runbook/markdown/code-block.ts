@@ -1,4 +1,5 @@
 /** Decides which lines of a code block are commands. */
+import { readWithRootPrompt } from "../commands/root-prompt.ts";
 import { commandsOf, type BlockContent } from "../commands/split.ts";
 import type { Block } from "./blocks.ts";
 
@@ -20,7 +21,9 @@ export function codeBlock(text: string, textLine: number, language: string): Unp
   const code = { kind: "code", text, textLine } as const;
   if (OTHER_LANGUAGES.has(language.toLowerCase()) || isEtcdEnvironmentFile(text)) return { ...code, ...NO_COMMANDS };
 
-  return { ...code, ...commandsOf(text, textLine, SHELL_LANGUAGES.has(language.toLowerCase())) };
+  const isShell = SHELL_LANGUAGES.has(language.toLowerCase());
+  const content = commandsOf(text, textLine, isShell);
+  return { ...code, ...content, rootPrompt: readWithRootPrompt(text, textLine, isShell, content) };
 }
 
 /** The lines of such a file would have no effect if they ran as commands. */

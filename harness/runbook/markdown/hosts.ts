@@ -2,23 +2,21 @@
 import { memoize, unique } from "../../core/index.ts";
 import { argumentsOf, sshOperands } from "../commands/calls.ts";
 import { membersIn } from "../commands/mentions.ts";
-import { blocksOf } from "./markdown.ts";
+import type { Block } from "./blocks.ts";
 
 /** etcd's default names for a member, and the machine itself. */
 const NO_OTHER_HOSTS = new Set(["etcd", "default", "localhost"]);
 
 /** Lists the host names in the commands of a runbook. */
-export const hostsOf = memoize(
-  ({ file, text }: { readonly file: string; readonly text: string }): readonly string[] => {
-    const commands = blocksOf(text, file).flatMap((block) => block.commands.map((command) => command.text));
-    const words = commands.flatMap((command) => [
-      ...membersIn(command),
-      ...sshTargetsOf(command),
-      ...copyTargetsOf(command),
-    ]);
-    return unique(words).filter((word) => /^[a-z][\w.-]+$/.test(word) && !NO_OTHER_HOSTS.has(word));
-  },
-);
+export const hostsOf = memoize((page: readonly Block[]): readonly string[] => {
+  const commands = page.flatMap((block) => block.commands.map((command) => command.text));
+  const words = commands.flatMap((command) => [
+    ...membersIn(command),
+    ...sshTargetsOf(command),
+    ...copyTargetsOf(command),
+  ]);
+  return unique(words).filter((word) => /^[a-z][\w.-]+$/.test(word) && !NO_OTHER_HOSTS.has(word));
+});
 
 /** Whether the phrase looks like a host name or IP address, and so may also appear in commands. */
 export function looksLikeHost(phrase: string): boolean {

@@ -55,7 +55,9 @@ function splitPlainText(lines: readonly string[]): readonly Block[] {
       index++;
       body.push(lines[index] ?? "");
     }
-    blocks.push({ ...TOP_LEVEL, ...codeBlock(body.join("\n"), line, "sh"), line });
+
+    const code = [text, ...body.slice(1)].join("\n");
+    blocks.push({ ...TOP_LEVEL, ...codeBlock(code, line, "sh"), line });
   }
   return blocks;
 }

@@ -79,6 +79,7 @@ function whyIgnored(field: Field, entry: Entry, { endsSkipped, isFirst, isPart }
   }
 
   switch (field) {
+    case "rootPrompt":
     case "with":
       return entry.block === undefined ? 'only a "block" entry can have it' : undefined;
     case "reason":

@@ -1,12 +1,11 @@
 /** Finds the entry by which a plan allows one command to fail. */
 import { stringify } from "yaml";
-import { memoize } from "../../core/index.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import { isDiagnosticCommand } from "../commands/diagnostic.ts";
-import { blocksOf } from "../markdown/markdown.ts";
 import { entryAt, type Entry, type PlanPath, type RunbookSource } from "./plan-file.ts";
 import { quoteOf } from "./quotes.ts";
 import type { PlannedCommand } from "./planned-command.ts";
+import { pageOf } from "./skipped-text.ts";
 
 /** An entry that holds for one command and no other. */
 interface OwnEntry {
@@ -16,13 +15,11 @@ interface OwnEntry {
   readonly isNew: boolean;
 }
 
-const blocksIn = memoize(({ file, text }: RunbookSource) => blocksOf(text, file));
-
 export function ownEntryOf(planned: PlannedCommand, source: RunbookSource): OwnEntry {
   const path = planned.commandPath ?? planned.path;
   const entry = entryAt(source.plan, path);
 
-  const commands = blocksIn(source).find(({ line }) => line === planned.block)?.commands ?? [];
+  const commands = pageOf(source).findLast(({ line }) => line === planned.block)?.commands ?? [];
   const command = commands.find(({ line }) => line === planned.line);
   const isShared = entry.block !== undefined && entry.run === undefined && commands.length > 1;
   if (!isShared || command === undefined) return { entry, path, isNew: false };

@@ -77,6 +77,11 @@ const ENTRY = z
     reason: text.describe(
       "Why this entry runs in another order than the runbook has. Such an entry needs a reason, which the verdict shows.",
     ),
+    rootPrompt: z
+      .preprocess((value) => YAML_BOOLEAN.safeParse(value).data ?? value, z.literal([true, false, UNANSWERED]))
+      .describe(
+        "With `true`, a `#` at the start of a line of the `block` is root's prompt, so the rest of the line runs. With `false`, it starts a comment, as in bash. Drillbook asks for this field if the block can be read in both ways.",
+      ),
     parallel: z
       .enum(["machines", "with previous", "never"])
       .describe(

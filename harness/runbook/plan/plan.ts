@@ -12,6 +12,7 @@ import { ask, locationIn, type Question } from "./question.ts";
 import { review, type Review } from "./review.ts";
 import type { PlannedCommand, WrittenText } from "./planned-command.ts";
 import { shortQuote } from "./quotes.ts";
+import { checkRootPrompts } from "./root-prompts.ts";
 import { checkShiftedAnchors, checkSkippedSections, unskippedBlocks } from "./skipped-text.ts";
 
 /** What a drill will do with a runbook, and what the user must still answer or confirm. */
@@ -52,6 +53,7 @@ export function buildPlan(source: RunbookSource): BuiltPlan {
     context.questions.push(...checkOrder(list, source));
   }
   checkBlocks(placed, context);
+  context.questions.push(...checkRootPrompts(placed, source));
 
   const { questions, ...reviewed } = review(blocks, context.plannedCommands, source);
   const shiftedAnchors = checkShiftedAnchors(source, reviewed.newSections, context.plannedCommands);
@@ -110,6 +112,8 @@ function planEntry(located: LocatedEntry, context: Context): void {
     // It may be a step in another language, such as SQL, so `read` and the verdict must show that it is skipped.
     const written = isSampleOutput(block) ? { text: block.text, lines: [] } : wholeTextOf(block);
     addPlannedCommand({ block, path, entry, line: block.line, command: block.text, written }, context);
+  } else if (block.commands.length === 0 && block.rootPrompt?.isPlausible === true && !hasCommentStep(located)) {
+    planCommentsOnly(block, located, context);
   } else if (block.commands.length === 0 && located.parts.length === 0) {
     // A `?` is a question already, and its answer is usually to skip the block.
     if (entry.on === UNANSWERED) return;
@@ -117,6 +121,21 @@ function planEntry(located: LocatedEntry, context: Context): void {
   } else {
     planCommands(block, located, context);
   }
+}
+
+function hasCommentStep({ parts }: LocatedEntry): boolean {
+  return parts.some(({ entry }) => entry.text !== undefined);
+}
+
+/** Nothing of such a block runs. Its comments look like commands, so `read` and the verdict show it as skipped. */
+function planCommentsOnly(block: Block, located: LocatedEntry, context: Context): void {
+  const { entry, path } = located;
+  // Until the user has answered, an entry below the block's may be meant for a command after root's prompt.
+  if (entry.rootPrompt === false) pairWithCommands(block, located, context);
+
+  const skipped = { ...entry, skip: "the block has only comments" };
+  const written = wholeTextOf(block);
+  addPlannedCommand({ block, path, entry: skipped, line: block.line, command: block.text, written }, context);
 }
 
 function wholeTextOf({ commands, line, text }: Block): WrittenText {

@@ -289,6 +289,13 @@ const WORDINGS = {
     () => "The block has no closing fence.",
     'Add the fence to the runbook, or give the block\'s entry "run" or "skip".',
   ),
+  "root-prompt": about<{ commands: readonly string[]; entries: readonly string[] }>(
+    "answer",
+    ({ commands }) =>
+      `Does "#" start a comment in this block, or is it root's prompt? With a prompt, this would run:\n${commands.join("\n")}`,
+    ({ entries }) =>
+      `Set "rootPrompt: false" for a comment, or "rootPrompt: true" for a prompt, in the entry at ${entries.join(" and at ")}.`,
+  ),
   "unplanned-block": about<Quote & { words: string; entry: string | undefined }>(
     "answer",
     ({ quote }) => `The block "${quote}" is not in the plan.`,

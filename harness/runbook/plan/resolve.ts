@@ -188,6 +188,9 @@ function unansweredIn(value: unknown, path: PlanPath, context: Context): readonl
 
     const location = locationIn(context.source, fieldPath);
     const isFieldOfEntry = typeof path.at(-1) === "number";
+    // This field has a question of its own, which shows the commands.
+    if (isFieldOfEntry && key === "rootPrompt") return [];
+
     return isFieldOfEntry ? askForField(key, value, location, context) : askForKey(key, location, context);
   });
 }

@@ -1,8 +1,9 @@
 /** Tells which sections of a runbook a plan runs. */
+import { withPossibleCommands } from "../markdown/blocks.ts";
 import { groupBySection, type Section } from "../markdown/sections.ts";
-import { blocksOf } from "../markdown/markdown.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import { buildPlan } from "./plan.ts";
+import { pageOf } from "./skipped-text.ts";
 
 /** A section that has commands of its own. Those below a subheading belong to that subheading's section. */
 export interface SectionCoverage extends Section {
@@ -18,7 +19,7 @@ export function sectionCoverage(source: RunbookSource): readonly SectionCoverage
   const running = buildPlan(source).plannedCommands.filter(({ how }) => how !== "skipped");
   const runningLines = new Set(running.map(({ block }) => block));
 
-  return [...groupBySection(blocksOf(source.text, source.file))]
+  return [...groupBySection(pageOf(source).map(withPossibleCommands))]
     .filter(([, blocks]) => blocks.some(({ commands }) => commands.length > 0))
     .map(([section, blocks]) => ({ ...section, isRun: blocks.some(({ line }) => runningLines.has(line)) }));
 }

@@ -1,22 +1,31 @@
 /** Finds the parts of a runbook that its plan skips. */
-import type { Block } from "../markdown/blocks.ts";
+import { memoize } from "../../core/index.ts";
+import { withPossibleCommands, type Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
 import { isInSection, type Section } from "../markdown/sections.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { ask, locationIn, type Question } from "./question.ts";
+import { promptedBlocksOf } from "./root-prompts.ts";
 import { blocksNamed, sectionAtAnchor, sectionsNamed } from "./section-names.ts";
 
-/** A runbook, which need not have a plan. */
-export type RunbookText = Pick<RunbookSource, "file" | "text"> & Partial<Pick<RunbookSource, "plan">>;
+/** All blocks of the runbook, with the commands that its plan's `rootPrompt` gives them. */
+export const pageOf: (source: RunbookSource) => readonly Block[] = memoize((source: RunbookSource) => {
+  const blocks = blocksOf(source.text, source.file);
+  const skipped = skippedAmong(blocks, source);
+  const unskipped = blocks.filter((block) => !skipped.has(block));
 
-function skippedAmong(blocks: readonly Block[], { plan }: RunbookText): ReadonlySet<Block> {
-  return new Set(Object.keys(plan?.skip ?? {}).flatMap((name) => blocksNamed(name, blocks)));
+  const prompted = promptedBlocksOf(unskipped, source);
+  return blocks.map((block) => prompted.get(block) ?? block);
+});
+
+function skippedAmong(blocks: readonly Block[], { plan }: RunbookSource): ReadonlySet<Block> {
+  return new Set(Object.keys(plan.skip ?? {}).flatMap((name) => blocksNamed(name, blocks)));
 }
 
 /** The blocks outside the sections that the plan skips. */
 export function unskippedBlocks(source: RunbookSource): readonly Block[] {
-  const blocks = blocksOf(source.text, source.file);
+  const blocks = pageOf(source);
   const skipped = skippedAmong(blocks, source);
   return blocks.filter((block) => !skipped.has(block));
 }
@@ -49,7 +58,7 @@ export function checkShiftedAnchors(
 ): Question[] {
   if (newSections.length === 0) return [];
 
-  const blocks = blocksOf(source.text, source.file);
+  const blocks = pageOf(source).map(withPossibleCommands);
   const hasEntry = (section: Section): boolean => plannedCommands.some((planned) => isInSection(section, planned));
   const hasCommands = (name: string): boolean => blocksNamed(name, blocks).some(({ commands }) => commands.length > 0);
 
@@ -69,10 +78,10 @@ export function checkShiftedAnchors(
 
 /** Returns a test for the lines that `read` reports nothing about: comments, and all that the plan skips. */
 export function ignoredLinesOf(
-  source: RunbookText,
+  source: RunbookSource,
   plannedCommands: readonly PlannedCommand[],
 ): (line: number) => boolean {
-  const blocks = blocksOf(source.text, source.file);
+  const blocks = pageOf(source);
   const skipped = skippedAmong(blocks, source);
   const lines = source.text.split(/\r\n|\r|\n/);
   const areAllSkipped = (commands: readonly PlannedCommand[]): boolean =>

@@ -12,6 +12,7 @@ import { isBlank, optionKeptBy } from "./blanks.ts";
 import { savedValuesOf, UNANSWERED, type RunbookSource } from "./plan-file.ts";
 import { machineMapOf, wholeWord } from "./plan.ts";
 import type { PlannedCommand } from "./planned-command.ts";
+import { pageOf } from "./skipped-text.ts";
 import { WORKSTATION_ROLE } from "../runbook.ts";
 
 /** Under `machines`: the load balancer in front of kind's control planes. It has an address, but runs no steps. */
@@ -130,7 +131,7 @@ export function isSetByShell(name: string): boolean {
 
 /** Whether these words under `machines` are a host's name or address, and so are also replaced in commands. */
 export function isHost(words: string, source: RunbookSource): boolean {
-  return looksLikeHost(words) || hostsOf(source).includes(words);
+  return looksLikeHost(words) || hostsOf(pageOf(source)).includes(words);
 }
 
 /** Names the drill's machines as the runbook does, such as "etcd-b and etcd-c (each replacement)". */

@@ -5,6 +5,7 @@ import type { Block } from "../markdown/blocks.ts";
 import { hostsOf } from "../markdown/hosts.ts";
 import type { RunbookSource } from "../plan/plan-file.ts";
 import { wholeWord } from "../plan/plan.ts";
+import { pageOf } from "../plan/skipped-text.ts";
 import type { RunEnv } from "../plan/values.ts";
 
 /** A number such as a revision. It is no port, and no part of an address, a date or a path. */
@@ -31,7 +32,7 @@ export function likelyExamplesIn(
 /** Lists the host names in the commands that the drill doesn't have. */
 export function unknownHostsIn(blocks: readonly Block[], source: RunbookSource, env: RunEnv | null): readonly string[] {
   const script = commandsOf(blocks).join("\n");
-  return hostsOf(source).filter((name) => !hasHost(name, env) && new RegExp(wholeWord(name)).test(script));
+  return hostsOf(pageOf(source)).filter((name) => !hasHost(name, env) && new RegExp(wholeWord(name)).test(script));
 }
 
 function commandsOf(blocks: readonly Block[]): readonly string[] {

@@ -1,6 +1,6 @@
 /** Writes a plan with a `?` wherever the user must say what the runbook means. It never reads the prose. */
-import type { Document } from "yaml";
-import { hasQuote, stripMarkup, type Block } from "../markdown/blocks.ts";
+import { isMap, type Document } from "yaml";
+import { hasQuote, stripMarkup, withPossibleCommands, type Block } from "../markdown/blocks.ts";
 import { blocksOf } from "../markdown/markdown.ts";
 import { groupBySection, isInSection, sectionsOf, type Section } from "../markdown/sections.ts";
 import { parsePlan, UNANSWERED, type Entry, type PlanPath, type RunbookSource } from "../plan/plan-file.ts";
@@ -60,6 +60,7 @@ export function completeSkeleton(source: RunbookSource, options: SkeletonOptions
     askAboutNewSections(document, source);
     addedBlocks = addMissingEntries(document, currentSource());
   }
+  askAboutRootPrompts(document, currentSource());
   addNames(document, currentSource(), addedBlocks, options.env);
 
   const completed = formatPlan(document);
@@ -154,9 +155,18 @@ function addMissingEntries(document: Document, source: RunbookSource): readonly 
   return missing.map(({ block }) => block);
 }
 
+function askAboutRootPrompts(document: Document, source: RunbookSource): void {
+  for (const { after = [], rule } of buildPlan(source).questions) {
+    // An alias has the fields of another entry, and cannot get its own.
+    const canAsk = rule === "root-prompt" && isMap(document.getIn(after));
+    if (canAsk) setNew(document, [...after, "rootPrompt"], UNANSWERED);
+  }
+}
+
 /** The first words of one of the block's commands. If possible, no other block has them. */
 function quoteOf(block: Block, blocksWith: (quote: string) => readonly Block[]): string {
-  const texts = block.commands.length === 0 ? [block.text] : block.commands.map(({ text }) => text);
+  const { commands } = withPossibleCommands(block);
+  const texts = commands.length === 0 ? [block.text] : commands.map(({ text }) => text);
   const quotes = texts.flatMap((text) => [firstWordsOf(text, 4), firstWordsOf(text, 8)]);
   const candidates = quotes.filter((quote) => quote !== "" && hasQuote(block.text, quote));
 
@@ -180,6 +190,10 @@ function commentOn(block: Block, blocks: readonly Block[]): readonly string[] {
 
   const lines = block.text.trim().split("\n");
   const indent = (line: string): string => `  ${line}`;
+  if (block.rootPrompt?.isPlausible === true) {
+    const choice = 'Set "rootPrompt" to false if "#" starts a comment here, or to true if it is root\'s prompt.';
+    return [...introduction, ...lines.map(indent), choice];
+  }
   if (block.commands.length > 0) return [...introduction, ...lines.map(indent)];
 
   const hint = 'This block has no shell commands. Replace "on" with "skip", or add "run".';
