@@ -2,7 +2,15 @@
 import type { Diagnostic } from "../../core/index.ts";
 import { fetchHelpTexts, type Drill } from "../../drill/phases/index.ts";
 import { checkCommands } from "../../analysis/measure/index.ts";
-import { dependsOnVersion, findEtcdCalls, lint, type DrillFacts, type EtcdCall } from "../../runbook/lint/index.ts";
+import {
+  dependsOnVersion,
+  findEtcdCalls,
+  findTypographicCharacters,
+  hintAtMissingFences,
+  lint,
+  type DrillFacts,
+  type EtcdCall,
+} from "../../runbook/lint/index.ts";
 import {
   callsIn,
   findMissingImports,
@@ -39,14 +47,18 @@ export async function findMistakesInMarkdown(
   const plannedByLine = new Map(ownCommands.map(({ command, line }) => [line, command]));
 
   const blocks = withinLimits(file, () => pageOf(source));
+  const commands = blocks.flatMap((block) => block.commands);
   const etcdCalls = withinLimits(file, () => {
-    const commands = blocks.flatMap((block) => block.commands);
     const calls = commands.flatMap(({ line, text: written }) =>
       callsIn({ line, text: plannedByLine.get(line) ?? written }),
     );
     return findEtcdCalls({ file, calls });
   });
-  const mistakes = withinLimits(file, () => lint(text, file, blocks, plannedCommands, factsOf(drill)));
+  const mistakes = withinLimits(file, () => [
+    ...lint(text, file, blocks, plannedCommands, factsOf(drill)),
+    ...findTypographicCharacters(file, commands),
+    ...hintAtMissingFences(source, blocks, plannedCommands),
+  ]);
 
   const isIgnored = withinLimits(file, () => ignoredLinesOf(source, plannedCommands));
   const isReported = ({ line }: { readonly line: number }): boolean => !isIgnored(line);
@@ -61,9 +73,15 @@ export async function findMistakesInCode(
   findEtcd: EtcdFinder,
 ): Promise<Mistakes> {
   const { file, text } = code;
-  const etcdCalls = withinLimits(file, () => snippetsOf(code, "recovery").flatMap(findEtcdCalls));
+  const snippets = withinLimits(file, () => snippetsOf(code, "recovery"));
+  const etcdCalls = withinLimits(file, () => snippets.flatMap(findEtcdCalls));
   const mistakes = withinLimits(file, () => [
     ...lint(text, file, [blockOf(code)], [], factsOf(drill)),
+    ...snippets.flatMap(({ calls, file: ownFile, text: script }) => {
+      // A playbook's task has no line of its own in a snippet, but its calls do.
+      const line = code.form === "playbook" ? (calls[0]?.line ?? 1) : 1;
+      return findTypographicCharacters(ownFile, [{ line, text: script }]);
+    }),
     ...findMissingImports(code),
   ]);
 

@@ -86,3 +86,8 @@ export function dedent(lines: readonly string[]): readonly string[] {
   const margin = indents.reduce((smallest, indent) => Math.min(smallest, indent), Infinity);
   return lines.map((line) => line.slice(margin));
 }
+
+/** The line as a reader sees it: with plain spaces for no-break ones, and without invisible characters. */
+export function withPlainSpaces(line: string): string {
+  return line.replaceAll(/\p{Zs}/gu, " ").replaceAll(/\p{Cf}/gu, "");
+}

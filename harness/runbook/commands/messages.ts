@@ -11,25 +11,30 @@ const LOGGING_PROGRAMS = new Set(["date", "tee", "logger", "tput", "basename"]);
 
 /** Blanks help texts, log lines and prompts. Lines and columns stay. */
 export function withoutMessages(script: string): string {
-  const printers = new Set(["echo", "printf", "read", ...loggersOf(script)]);
   let result = script;
 
-  const blank = ({ end, pos }: SyntaxNode): void => {
-    const text = script.slice(pos, end);
-    const runsCommand = text.includes("$(") || text.includes("`");
-    if (!runsCommand) result = result.slice(0, pos) + text.replaceAll(/\w/g, "x") + result.slice(end);
-  };
+  for (const { end, pos } of messagesIn(parseCommand(script), script)) {
+    result = result.slice(0, pos) + script.slice(pos, end).replaceAll(/\w/g, "x") + result.slice(end);
+  }
+  return result;
+}
+
+/** The words and here-documents that a script only prints. @param tree the parsed script. */
+export function messagesIn(tree: SyntaxNode, script: string): readonly SyntaxNode[] {
+  const printers = new Set(["echo", "printf", "read", ...loggersOf(script)]);
+  const messages: SyntaxNode[] = [];
 
   const visit = (node: SyntaxNode): void => {
     if (CAPTURING_TYPES.has(node.type)) return;
 
-    if (node.type === "Command") messagesOf(node, printers).forEach(blank);
-    if (node.type === "Default" && node.operator.endsWith("?")) blank(node.operand);
+    if (node.type === "Command") messages.push(...messagesOf(node, printers));
+    if (node.type === "Default" && node.operator.endsWith("?")) messages.push(node.operand);
     forEachChild(node, visit);
   };
+  visit(tree);
 
-  visit(parseCommand(script));
-  return result;
+  const runsCommand = ({ end, pos }: SyntaxNode): boolean => /\$\(|`/.test(script.slice(pos, end));
+  return messages.filter((message) => !runsCommand(message));
 }
 
 /** The functions that print their arguments, and do not run them. */

@@ -1,6 +1,14 @@
 /** Separates a code block's commands from prompts, comments and sample output. */
 import { forEachChild, parse, type ParsedScript, type SyntaxNode } from "unbash";
-import { hasPrompt, isBareCommand, isTableHeader, looksLikeOutput, promptOf, startsWithProgram } from "./lines.ts";
+import {
+  hasPrompt,
+  isBareCommand,
+  isTableHeader,
+  looksLikeOutput,
+  promptOf,
+  startsWithProgram,
+  withPlainSpaces,
+} from "./lines.ts";
 
 /** One complete shell command, possibly spanning several lines. */
 export interface Command {
@@ -24,6 +32,10 @@ export interface BlockContent {
 export const PLACEHOLDER: RegExp =
   /<<[\w-]+>>|(?<!<)<[A-Za-z/](?:[\w ./:@'-]*[\w/])?>|(?<!<)<(?=[^<>\n]*[^ -~\t\n])[^\s<>][^<>\n#]*>|\{\{ ?(?!end|else)[A-Za-z][\w-]* ?\}\}/g;
 
+/** Unlike `trim`, these leave a no-break space, which bash takes as part of a word. */
+const LEADING_BLANKS = /^[ \t]+/;
+const TRAILING_BLANKS = /(?<![ \t\n])[ \t\n]+$/;
+
 /**
  * Extracts the commands from a code block, in order.
  * @param isShell whether the fence names a shell. If not, a block that begins with sample output has no commands.
@@ -36,7 +48,8 @@ export function commandsOf(
   withPrompt: (line: string, nextLine: string | undefined) => string = (line) => line,
 ): BlockContent {
   const writtenLines = block.split("\n");
-  const lines = writtenLines.map((line, index) => withPrompt(line, writtenLines[index + 1]));
+  // A line is classified by how it looks, and runs as it is written.
+  const lines = writtenLines.map((line, index) => withPrompt(withPlainSpaces(line), writtenLines[index + 1]));
   // A prompt inside a here-document does not count.
   const firstPromptIndex = lines.findIndex((line) => hasPrompt(line) || line.includes("<<"));
   const usesPrompts = hasPrompt(lines[firstPromptIndex] ?? "");
@@ -67,9 +80,10 @@ export function commandsOf(
       continue;
     }
 
-    const commandLines = linesOfFirstCommand([text, ...writtenLines.slice(index + 1)], usesPrompts);
+    const firstText = withPrompt(writtenLines[index] ?? "", writtenLines[index + 1]);
+    const commandLines = linesOfFirstCommand([firstText, ...writtenLines.slice(index + 1)], usesPrompts);
     const host = promptOf(text)?.host ?? null;
-    commands.push({ line, text: commandLines.join("\n").trimEnd(), host, comment: comment.trim() });
+    commands.push({ line, text: commandLines.join("\n").replace(TRAILING_BLANKS, ""), host, comment: comment.trim() });
     comment = "";
     index += commandLines.length - 1;
   }
@@ -92,7 +106,7 @@ function continuesTable(line: string): boolean {
 
 /** Takes lines until the command is complete, and removes their prompts. */
 function linesOfFirstCommand([first = "", ...following]: readonly string[], usesPrompts: boolean): readonly string[] {
-  const lines = [first.slice(promptOf(first)?.length).trimStart()];
+  const lines = [first.slice(promptOf(first)?.length).replace(LEADING_BLANKS, "")];
 
   for (const line of following) {
     // Join a line of flags to its command even if the backslash is missing. The step then fails as it would if pasted.

@@ -8,6 +8,7 @@ import type { Block } from "../markdown/blocks.ts";
 import type { PlannedCommand } from "../plan/planned-command.ts";
 import { matchesIn, type NumberedText } from "./numbered-text.ts";
 import { noteMistakes } from "./mistakes.ts";
+import { FLAG_WITH_DASH } from "./typography.ts";
 
 interface LintInput {
   readonly lines: readonly NumberedText[];
@@ -38,16 +39,8 @@ const ERROR_RULES: Readonly<Record<string, LintRule>> = {
       /(?<=[^\\\n]\n[ \t]*)--[a-z][\w-]*/g,
       (flag) => `${flag} is not part of the command: the line above must end in a backslash.`,
     ),
-  "typographic-dash": ({ commands, lines }) => [
-    ...findHits(maskQuotesAndComments(commands), /(?<=\s)[–—]-?[a-z][\w-]*/g, wrongDashMessage),
-    ...findHits(lines, /(?<=^|[\s`])[–—][a-z]+(?:-[a-z]+)+(?![\w–—-])/g, wrongDashMessage),
-  ],
-  "invisible-character": ({ commands }) =>
-    findHits(
-      maskQuotesAndComments(commands),
-      /(?<=\S)[\u00a0\u200b\u202f]/g,
-      () => "The command has a no-break or zero-width space, which the shell takes as part of a word.",
-    ),
+  "typographic-dash": ({ blocks, lines }) =>
+    findHits(linesOutsideShellCode(blocks, lines), FLAG_WITH_DASH, wrongDashMessage),
   "blank-in-selector": ({ commands }) =>
     findHits(
       commands,
@@ -109,6 +102,16 @@ export function lint(
     return [...messageByLine].map(([line, message]): Diagnostic => ({ file, line, rule, severity, message }));
   });
   return [...findings, ...noteMistakes(blocks, file, plannedCommands, drill)];
+}
+
+/** A reader may also copy a flag from prose, or from a block of settings. */
+function linesOutsideShellCode(blocks: readonly Block[], lines: LintInput["lines"]): LintInput["lines"] {
+  const shellLines = blocks
+    .filter(({ commands }) => commands.length > 0)
+    .flatMap(({ line, text, textLine = line }) => text.split("\n").map((_, index) => textLine + index));
+
+  const isShellCode = new Set(shellLines);
+  return lines.filter(({ line }) => !isShellCode.has(line));
 }
 
 function findMissingNamespaces({ commands }: LintInput): readonly RuleHit[] {
