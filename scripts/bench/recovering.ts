@@ -42,9 +42,11 @@ export async function benchRecovery(outDir: string, rounds: number): Promise<rea
     bareMs += median(bare);
   }
 
+  const gapsMs = drillRounds.map(({ gaps = NaN }) => gaps);
   const note = `${drillMs.toFixed(0)} ms / ${bareMs.toFixed(0)} ms`;
   return [
-    resultRow("recovery in a drill / by a bash script", [drillMs / bareMs], "times", { atMost: 1.08 }, note),
+    resultRow("recovery in a drill / by a bash script", [drillMs / bareMs], "times", { atMost: 1.05 }, note),
+    resultRow("time between the steps of the drill", gapsMs, "ms"),
     ...startupRows(startups),
   ];
 }

@@ -59,7 +59,7 @@ interface StepState {
   readonly isRepeat: boolean;
   readonly outputName: string;
   /** Opened with the first output. */
-  output?: Promise<StepOutput>;
+  output?: StepOutput;
 }
 
 /** A line in a loop is recorded this often. After that, only if it stops the code or is its last step. */
@@ -216,7 +216,7 @@ export class StepLog {
       },
       drop: () => {
         const wasPending = this.#pending.delete(step);
-        if (wasPending) void state.output?.then(async (output) => output.close());
+        if (wasPending) void state.output?.close();
       },
     };
     return step;
@@ -224,7 +224,8 @@ export class StepLog {
 
   #keepOutput(state: StepState, bytes: Uint8Array, stream: Stream): void {
     state.output ??= openStepOutput(stepOutputPath(this.#options.run, state.outputName), runSecrets);
-    void state.output.then((output) => (stream === "stderr" ? output.writeStderr(bytes) : output.write(bytes)));
+    const write = stream === "stderr" ? state.output.writeStderr : state.output.write;
+    write(bytes);
   }
 
   #recordPending(ending: Ending | null): void {
@@ -303,7 +304,7 @@ export class StepLog {
   }
 
   async #closeOutput(state: StepState) {
-    const output = await state.output;
+    const { output } = state;
     if (output === undefined) return { outputTail: "", outputBytes: 0, redactions: 0, outputFile: null };
 
     const { evidenceDir, hidesOutput } = this.#options.run;

@@ -251,7 +251,7 @@ async function runStep(
 
   const stepNumber = String(runbook.steps.indexOf(step) + 1).padStart(2, "0");
   const fileName = `${options.isRepetition ? "again-" : ""}${stepNumber}-line-${step.line}${attemptSuffix(options)}.txt`;
-  const output = await openStepOutput(stepOutputPath(run, fileName), runSecrets);
+  const output = openStepOutput(stepOutputPath(run, fileName), runSecrets);
   stderr.listener = output.writeStderr;
 
   const startMs = (await options.changeLog?.settleBeforeStep()) ?? run.clock.nowMs();

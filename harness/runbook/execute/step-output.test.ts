@@ -13,7 +13,7 @@ beforeEach(async () => {
 afterEach(async () => rm(folder, { recursive: true }));
 
 async function capture(file: string, chunks: readonly Uint8Array[], keptBytes?: number): Promise<CapturedOutput> {
-  const output = await openStepOutput(join(folder, "steps", file), secretFinder(["hunter2-hunter2"]), keptBytes);
+  const output = openStepOutput(join(folder, "steps", file), secretFinder(["hunter2-hunter2"]), keptBytes);
   for (const chunk of chunks) output.write(chunk);
   return output.close();
 }
@@ -58,7 +58,7 @@ test("limits the file to 10 MB by default", async () => {
 
 test("keeps a chunk whose buffer the caller reuses", async () => {
   const chunk = Buffer.from("first ");
-  const output = await openStepOutput(join(folder, "a.txt"), secretFinder());
+  const output = openStepOutput(join(folder, "a.txt"), secretFinder());
   output.write(chunk);
   chunk.write("second");
   output.write(chunk);

@@ -2,8 +2,7 @@
  * Captures a step's output, with secrets redacted. The beginning goes to an evidence file, and the end and the size go
  * to the ledger. Capturing never blocks the command, since that would distort the step's timing.
  */
-import { createWriteStream, type WriteStream } from "node:fs";
-import { mkdir } from "node:fs/promises";
+import { createWriteStream, mkdirSync, type WriteStream } from "node:fs";
 import { dirname, join } from "node:path";
 import { finished } from "node:stream/promises";
 import { messageOf, streamRedactor, type RunContext, type SecretFinder } from "../../core/index.ts";
@@ -47,12 +46,11 @@ export function stepOutputPath({ evidenceDir, hidesOutput, workDir }: RunContext
   return join(hidesOutput ? workDir : evidenceDir, "steps", fileName);
 }
 
-/** Creates the output file and its folder. Never throws. */
-export async function openStepOutput(
-  path: string,
-  secrets: SecretFinder,
-  maxBytes: number = MAX_OUTPUT_BYTES,
-): Promise<StepOutput> {
+/**
+ * Creates the output file and its folder. Never throws. It does not wait for the event loop, because that wait would
+ * count as recovery time, and the change log would have to scan the machines a second time before the step.
+ */
+export function openStepOutput(path: string, secrets: SecretFinder, maxBytes: number = MAX_OUTPUT_BYTES): StepOutput {
   let writeError: string | null = null;
   let file: WriteStream | null = null;
   const recordError = (error: unknown): void => {
@@ -60,7 +58,7 @@ export async function openStepOutput(
   };
 
   try {
-    await mkdir(dirname(path), { recursive: true });
+    mkdirSync(dirname(path), { recursive: true });
     file = createWriteStream(path, { flags: "wx" });
     file.on("error", recordError);
   } catch (error) {
