@@ -14,7 +14,7 @@ import { SHARD_ORIGIN, UNCHECKED_COMMIT } from "../../analysis/judge/index.ts";
 import { concessionsOf, runReport } from "../../analysis/report/index.ts";
 import { isRunId, makeRunFolder, namesIn, writeAtomically } from "./run-folder.ts";
 import { copyRuns, requireSameOrigin } from "./shard.ts";
-import { judgeStoredRun } from "./stored-run.ts";
+import { judgeStoredRun, type JudgedRun } from "./stored-run.ts";
 
 const SHARD_FILE = "rto-shard.json";
 
@@ -51,19 +51,25 @@ export function isRtoShard(folder: string): boolean {
   return existsSync(join(folder, SHARD_FILE));
 }
 
-/** Keeps only a summary of each ledger, since they are large. @throws DrillError if one is missing or was changed. */
-export async function readRtoRuns(outDir: string, runIds: readonly string[]): Promise<readonly RtoRun[]> {
+/** Keeps only a summary of the ledger, since ledgers are large. */
+export function rtoRunOf({ ledger, result }: JudgedRun): RtoRun {
+  const caveats = runReport(ledger, result).caveats.map(({ label, value }) => [label, value] as const);
+  return { header: ledger.header, result, caveats, concessions: concessionsOf(ledger, result) };
+}
+
+/** @throws DrillError if a ledger is missing or was changed. */
+async function readRtoRuns(outDir: string, runIds: readonly string[]): Promise<readonly RtoRun[]> {
   const runs: RtoRun[] = [];
 
   for (const runId of runIds) {
     const runDir = join(outDir, runId);
-    const { ledger, result } = await judgeStoredRun(runDir);
+    const run = rtoRunOf(await judgeStoredRun(runDir));
+    const { result } = run;
     if (result.runId !== runId) {
       throw new DrillError("environment", "judge", `${runDir} holds the ledger of another run, ${result.runId}.`);
     }
 
-    const caveats = runReport(ledger, result).caveats.map(({ label, value }) => [label, value] as const);
-    runs.push({ header: ledger.header, result, caveats, concessions: concessionsOf(ledger, result) });
+    runs.push(run);
   }
 
   return runs;

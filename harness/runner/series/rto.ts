@@ -9,16 +9,17 @@ import {
   runsNeeded,
   type RtoClaim,
   type RtoDecision,
+  type RtoRun,
   type SizeSample,
 } from "../../analysis/rto/index.ts";
-import type { DrillResult } from "../../analysis/judge/index.ts";
 import { entriesOf, type Shard } from "../../ledger/index.ts";
 import { concessionsOf } from "../../analysis/report/index.ts";
 import { timeOneCopy } from "../disks.ts";
 import { SEED_COUNT, type RunOptions } from "../request.ts";
 import { makeRunFolder, newRunId, SIZES_FOLDER_PREFIX, writeAtomically } from "../results/run-folder.ts";
 import { requireEmptyFolder } from "../results/shard.ts";
-import { readRtoRuns, saveRtoShard, saveRtoStatement, type RtoResult } from "../results/stored-rto.ts";
+import { rtoRunOf, saveRtoShard, saveRtoStatement, type RtoResult } from "../results/stored-rto.ts";
+import { assertLedgerUnchanged } from "../results/stored-run.ts";
 import { hasEarlierAttempt } from "../suite/run-with-retries.ts";
 import { findStart } from "../suite/start.ts";
 import type { RunSpec } from "../supervisor/run-once.ts";
@@ -56,14 +57,16 @@ export async function testRto(name: string, options: RtoOptions, caller: Caller)
   const { out } = series.options;
 
   if (shard === undefined || origin === undefined) {
-    const runIds = await runUntilDecided(series, { drill, seed }, claim);
-    return saveRtoStatement(rtoStatement(await readRtoRuns(out, runIds), claim), { cwd, out });
+    const runs = await runUntilDecided(series, { drill, seed }, claim);
+    for (const { result } of runs) await assertLedgerUnchanged(join(out, result.runId));
+    return saveRtoStatement(rtoStatement(runs, claim), { cwd, out });
   }
 
   if (!resume) requireEmptyFolder(out);
   saveRtoShard(out, { origin, claim, shard, runIds: null });
 
-  const runIds = await runUntilDecided(series, { drill, seed }, claim);
+  const runs = await runUntilDecided(series, { drill, seed }, claim);
+  const runIds = runs.flatMap(({ header, result }) => [...(header.earlierAttempts ?? []), result.runId]);
   saveRtoShard(out, { origin, claim, shard, runIds });
 
   const summary = `Shard ${shard.index}/${shard.of} has finished after ${plural(runIds.length, "run")}.`;
@@ -96,35 +99,35 @@ function quotaOf({ runs }: RtoClaim, { index, of: shardCount }: Shard = ONLY_SHA
 }
 
 /**
- * Returns the ids of all runs. The shards take the seeds in turn, so together they use those of an unsharded test.
+ * Returns each seed's last attempt. The shards take the seeds in turn, so together they use those of an unsharded test.
  * Each round has only as many runs as the sample still lacks, because the test is valid only for the planned size.
  */
-async function runUntilDecided(series: Series, { drill, seed }: RunSpec, claim: RtoClaim): Promise<string[]> {
+async function runUntilDecided(series: Series, { drill, seed }: RunSpec, claim: RtoClaim): Promise<readonly RtoRun[]> {
   const { shard = ONLY_SHARD } = series.options;
   const quota = quotaOf(claim, shard);
-  const results: DrillResult[] = [];
-  const runIds: string[] = [];
-  const decide = (): RtoDecision => decideRto(results, claim, quota);
+  const runByPosition = new Map<number, RtoRun>();
 
-  async function runUnlessDecided(position: number): Promise<readonly string[]> {
+  function decide(): RtoDecision {
+    const results = Array.from(runByPosition.values(), ({ result }) => result);
+    return decideRto(results, claim, quota);
+  }
+
+  async function runUnlessDecided(position: number): Promise<void> {
     const spec = { drill, seed: (seed + shard.index - 1 + position * shard.of) % SEED_COUNT };
     // Before `--resume`, this run may have been under way beside the deciding one. It still counts.
-    if (decide().isFinal && !hasEarlierAttempt(series, spec)) return [];
+    if (decide().isFinal && !hasEarlierAttempt(series, spec)) return;
 
-    const { ledger, result } = await series.run(`Run ${position + 1} (${quota} planned)`, spec);
-    results.push(result);
-    return [...(ledger.header.earlierAttempts ?? []), result.runId];
+    const run = await series.run(`Run ${position + 1} (${quota} planned)`, spec);
+    runByPosition.set(position, rtoRunOf(run));
   }
 
   while (!decide().isFinal) {
-    const sampleSize = results.length - decide().tally.invalid;
-    const positions = Array.from({ length: quota - sampleSize }, (_, index) => results.length + index);
-
-    const runIdsByPosition = await series.runJobs(positions, runUnlessDecided);
-    runIds.push(...runIdsByPosition.flat());
+    const sampleSize = runByPosition.size - decide().tally.invalid;
+    const positions = Array.from({ length: quota - sampleSize }, (_, index) => runByPosition.size + index);
+    await series.runJobs(positions, runUnlessDecided);
   }
 
-  return runIds;
+  return [...runByPosition].toSorted(([a], [b]) => a - b).map(([, run]) => run);
 }
 
 /** Measures recovery time against the size of the data. It passes if every run met the objective. */
