@@ -3,6 +3,7 @@
  * is a new folder for the result. Default: dist/, which is replaced.
  */
 import { cpSync, existsSync, globSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import http from "node:http";
 import { dirname, join, relative, resolve } from "node:path";
 import { execa } from "execa";
 import { build } from "rolldown";
@@ -71,6 +72,29 @@ const stubNativeAddonsPlugin = {
   },
 };
 
+/**
+ * An `import` of node:http reads all its exports, and the getter of `WebSocket` then loads Node's copy of undici. That
+ * slows the start of every process and thread, so the bundle imports a module that leaves out the getters.
+ */
+const lazyHttpPlugin = {
+  name: "lazy-http",
+  resolveId: {
+    filter: { id: /^node:http$/ },
+    handler: (_id, _importer, { kind }) => (kind === "import-statement" ? "\0lazy-http" : null),
+  },
+  load: {
+    filter: { id: /^\0lazy-http$/ },
+    handler: () => {
+      const descriptors = Object.getOwnPropertyDescriptors(http);
+      const names = Object.keys(http).filter((name) => descriptors[name].get === undefined);
+      const code = `const http = process.getBuiltinModule("node:http");
+export default http;
+export const { ${names.join(", ")} } = http;`;
+      return { code, moduleType: "js" };
+    },
+  },
+};
+
 /** zod's package.json points to CommonJS types, which cannot be bundled. */
 const zodTypesPlugin = {
   name: "zod-types",
@@ -97,7 +121,7 @@ async function bundleCode() {
     cwd: root,
     input: Object.fromEntries(ENTRY_POINTS.map((path) => [outputName(path), path])),
     platform: "node",
-    plugins: [moduleUrlPlugin, stubNativeAddonsPlugin],
+    plugins: [moduleUrlPlugin, stubNativeAddonsPlugin, lazyHttpPlugin],
     // Define `__dirname` and `__filename`, which the CommonJS dependencies of Testcontainers need.
     transform: { target: "node24", define: { __dirname: "import.meta.dirname", __filename: "import.meta.filename" } },
     logLevel: "warn",
