@@ -5,6 +5,7 @@
 import { mkdtempDisposable } from "node:fs/promises";
 import { cpus, tmpdir } from "node:os";
 import { join } from "node:path";
+import { benchCommands } from "./bench/commands.ts";
 import { benchInspect } from "./bench/inspecting.ts";
 import { benchJudging } from "./bench/judging.ts";
 import { benchKindApplication } from "./bench/kind-application.ts";
@@ -27,6 +28,7 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   tutorial: withBaseline(benchTutorial),
   rto: withBaseline(benchRto),
   recovery: benchRecovery,
+  commands: async (folder, rounds) => benchCommands(options.baseline, folder, rounds),
   size: async (folder, rounds) => benchSize(options.baseline, folder, rounds),
   tracing: benchTracing,
   inspect: benchInspect,

@@ -15,7 +15,7 @@ const KEYS_PER_REQUEST = 128;
 const PRINT_PEAK = 'data:text/javascript,process.on("exit",()=>console.error(process.resourceUsage().maxRSS))';
 
 export async function benchInspect(folder: string, rounds: number): Promise<readonly string[]> {
-  const file = await writeSnapshot(folder);
+  const file = await writeSnapshot(folder, KEYS);
   const cli = new URL("../../harness/cli/drillbook.js", import.meta.url);
   const measured = await measureRounds(rounds, async () => {
     const sha256sum = await execa("sha256sum", [file]);
@@ -30,7 +30,8 @@ export async function benchInspect(folder: string, rounds: number): Promise<read
   ];
 }
 
-async function writeSnapshot(folder: string): Promise<string> {
+/** Writes `snapshot.db` into the folder, and returns its path. */
+export async function writeSnapshot(folder: string, keyCount: number): Promise<string> {
   const [program] = await resolvePrograms(["etcd"], { progress: console.log });
   await using etcd = startLoneEtcd(
     program?.path ?? "",
@@ -42,8 +43,8 @@ async function writeSnapshot(folder: string): Promise<string> {
   await etcd.isUp;
   const value = randomBytes(VALUE_BYTES).toString("base64");
 
-  for (let first = 0; first < KEYS; first += KEYS_PER_REQUEST) {
-    const success = Array.from({ length: Math.min(KEYS_PER_REQUEST, KEYS - first) }, (_, index) => ({
+  for (let first = 0; first < keyCount; first += KEYS_PER_REQUEST) {
+    const success = Array.from({ length: Math.min(KEYS_PER_REQUEST, keyCount - first) }, (_, index) => ({
       requestPut: { key: btoa(`/registry/pods/production/checkout-7d9c5b6f4-${first + index}`), value },
     }));
     const response = await fetch(`${etcd.url}/v3/kv/txn`, { method: "POST", body: JSON.stringify({ success }) });
