@@ -45,7 +45,13 @@ export function describeVariant(
 
   runSecrets.addFrom(source.text);
   const blocks = blocksOf(source.text, source.file);
-  const parts = blocks.flatMap((block) => [block, ...block.commands, ...block.comments, ...block.output]);
+  const parts = blocks.flatMap((block) => [
+    block,
+    ...block.commands,
+    ...block.comments,
+    ...block.output,
+    ...(block.rootPrompt?.content.commands ?? []),
+  ]);
 
   const { plannedCommands } = buildPlan(source);
   const commands = plannedCommands.map((planned) => describeCommand(planned, source, blocks, flattener));

@@ -146,8 +146,9 @@ function* hostProblems({ certificates = [], hosts }: SiteYaml): Generator<Proble
 /** YAML takes typographic quotes for a part of the value. */
 function* variableProblems({ variables = {} }: SiteYaml): Generator<Problem> {
   for (const [name, value] of Object.entries(variables)) {
-    if (/^[“„‘].*[”“’]$/.test(value))
+    if (/^[“„‘].*[”“’]$/.test(value)) {
       yield { path: ["variables", name], message: "the quotes would be part of the value." };
+    }
   }
 }
 
