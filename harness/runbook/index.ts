@@ -21,7 +21,14 @@ export { sectionCoverage, type SectionCoverage } from "./plan/section-coverage.t
 export type { PlannedCommand } from "./plan/planned-command.ts";
 export { ignoredLinesOf, pageOf, unskippedBlocks } from "./plan/skipped-text.ts";
 export { withScriptInlined } from "./plan/step-script.ts";
-export { ETCDCTL_VARIABLES, earlyStartLinesOf, isInVariant, runbookFromPlan, takesBackup } from "./plan/steps.ts";
+export {
+  ETCDCTL_VARIABLES,
+  etcdctlFlagOf,
+  earlyStartLinesOf,
+  isInVariant,
+  runbookFromPlan,
+  takesBackup,
+} from "./plan/steps.ts";
 export { workstationFolderOf } from "./plan/working-directory.ts";
 export { mappedHostsOf } from "./plan/mapped-hosts.ts";
 export { writtenCommandsOf, type WrittenCommand } from "./plan/written-commands.ts";

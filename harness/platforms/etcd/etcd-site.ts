@@ -3,7 +3,7 @@ import { DrillError, type Member, type Site, type SiteHost } from "../../platfor
 import type { ClusterNames } from "./default-site.ts";
 import { withFlags } from "./flags.ts";
 import { LAYOUT } from "./layout.ts";
-import { readMember, type EtcdMember } from "./member.ts";
+import { hasSelfSignedCertificate, readMember, type EtcdMember } from "./member.ts";
 import { refuseMissingMembers } from "./missing-members.ts";
 import { networkStubsOf } from "./required-units.ts";
 import type { EtcdOptions } from "./options.ts";
@@ -80,7 +80,7 @@ export function memberOf({ first, memberByHost }: EtcdSite, { authorityKey, disk
     configFile,
     pathsByNode: Object.fromEntries(pathsByNode),
     ports: { client: client.port, peer: peer.port },
-    tls: { client: client.hasTls, peer: peer.hasTls },
+    tls: { client: client.hasTls, peer: peer.hasTls, ...(hasSelfSignedCertificate(first) && { selfSigned: true }) },
     pki: { authorities: authorityKey === "with-members" ? [LAYOUT.authority] : [], certificates: [] },
     disk: hasOneDataDir || diskBytes !== undefined ? { path: dataDir, bytes: diskBytes } : undefined,
   };

@@ -5,7 +5,7 @@ import { defaultSite, type ClusterNames } from "./default-site.ts";
 import { clusterOf, electionTimeoutMsOf, memberOf, readEtcdSite } from "./etcd-site.ts";
 import { etcdOnInstalledSite } from "./installed.ts";
 import { LAYOUT } from "./layout.ts";
-import type { EtcdMember } from "./member.ts";
+import { hasSelfSignedCertificate, type EtcdMember } from "./member.ts";
 import { checkMemberFlags, parseEtcdOptions, type EtcdOptions } from "./options.ts";
 import { filesOf, installHost, removeUnusedAccount } from "./prepare-host.ts";
 import { overrideAllRealTimePriorities, realTimeDirectivesOf } from "./real-time.ts";
@@ -40,11 +40,11 @@ export function etcd(input: EtcdOptions = {}): Platform {
   if ((options.version ?? options.image ?? site.versions.etcd) === undefined) {
     refuseFlagOfOldVersion(memberByHost.values(), site);
   }
-  if (options.auth === true && !first.client.hasTls) {
+  if (options.auth === true && (!first.client.hasTls || hasSelfSignedCertificate(first))) {
     throw new DrillError(
       "usage",
       "input",
-      `etcd: auth: the clients log in by certificate, and ${site.file} has no TLS.`,
+      `etcd: auth: the clients log in by certificate, and ${site.file} has no TLS with a CA.`,
     );
   }
 

@@ -134,3 +134,13 @@ function requireOwnHost({ hostname }: URL, setting: string, host: SiteHost, serv
     `${setting} has ${hostname}, which is not a known name or address of ${host.name}. Add it as ${field} at ${host.place}.`,
   );
 }
+
+/** Whether a setting of etcd is on, or has a value. */
+export function isOn(value: string | undefined): boolean {
+  return !/^(?:|0|f|false|off)$/i.test(value ?? "");
+}
+
+/** etcd ignores `auto-tls` if it has a certificate (server/embed/config.go, ClientSelfCert). */
+export function hasSelfSignedCertificate({ client, service: { settings } }: EtcdMember): boolean {
+  return client.hasTls && isOn(settings["auto-tls"]) && !settings["cert-file"];
+}

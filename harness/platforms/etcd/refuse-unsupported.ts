@@ -1,14 +1,13 @@
 /** Rejects the settings of a site's members that a drill does not support, before anything starts. */
 import { isLoopbackUrl, type Site } from "../../platform-api.ts";
 import { parseFlag, variableNameOf } from "./flags.ts";
-import { refusal, type EtcdMember } from "./member.ts";
+import { hasSelfSignedCertificate, isOn, refusal, type EtcdMember } from "./member.ts";
 import { missingUnitsOf } from "./required-units.ts";
 
 const NO_DISCOVERY = "the drill has no discovery service";
 
 /** Settings that must be off, each with the reason. */
 const UNSUPPORTED_SETTINGS = {
-  "auto-tls": "the drill's clients trust only certificates of a CA",
   discovery: NO_DISCOVERY,
   "discovery-endpoints": NO_DISCOVERY,
   "discovery-srv": NO_DISCOVERY,
@@ -16,7 +15,6 @@ const UNSUPPORTED_SETTINGS = {
   proxy: "a proxy is not a cluster member",
 };
 const REVOCATION_SETTINGS = ["client-crl-file", "crl-file", "peer-crl-file"];
-const OFF = /^(?:|0|f|false|off)$/i;
 
 /** Values of a unit's keys, each with the reason. */
 const UNSUPPORTED_DIRECTIVES = [
@@ -34,7 +32,7 @@ export function refuseUnsupported(members: readonly EtcdMember[], site: Site): v
   for (const member of members) {
     const [problem] = [
       ...loopbackProblems(member, members),
-      ...settingProblems(member),
+      ...settingProblems(member, site),
       ...shadowedVariableProblems(member),
       ...unitProblems(member),
       ...(site.install === undefined ? problemsOfCopiedHost(member, site) : []),
@@ -73,14 +71,23 @@ function* loopbackProblems({ client, peer, peerUrls }: EtcdMember, members: read
   }
 }
 
-function* settingProblems({ client, peer, service: { settings } }: EtcdMember): Generator<string> {
+function* settingProblems(member: EtcdMember, { install }: Site): Generator<string> {
+  const { client, peer, service } = member;
+  const { settings } = service;
+
   for (const [setting, reason] of Object.entries(UNSUPPORTED_SETTINGS)) {
-    if (!OFF.test(settings[setting] ?? "")) yield `a drill cannot run etcd with ${setting}: ${reason}.`;
+    if (isOn(settings[setting])) yield `a drill cannot run etcd with ${setting}: ${reason}.`;
   }
 
-  if (client.hasTls && !settings["cert-file"]) yield "etcd serves clients by https, and has no cert-file.";
+  const isSelfSigned = hasSelfSignedCertificate(member);
+  if (client.hasTls && !settings["cert-file"] && !isSelfSigned) {
+    yield "etcd serves clients by https, and has no cert-file.";
+  }
+  if (isSelfSigned && install !== undefined) {
+    yield "a drill cannot use auto-tls after install: it takes its clients' certificate from the machines.";
+  }
 
-  const hasPeerCertificate = Boolean(settings["peer-cert-file"]) || !OFF.test(settings["peer-auto-tls"] ?? "");
+  const hasPeerCertificate = Boolean(settings["peer-cert-file"]) || isOn(settings["peer-auto-tls"]);
   if (peer.hasTls && !hasPeerCertificate) yield "etcd serves peers by https, and has no peer-cert-file.";
 }
 

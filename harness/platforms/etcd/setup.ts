@@ -15,7 +15,7 @@ import type { ClusterNames } from "./default-site.ts";
 import type { EtcdSite } from "./etcd-site.ts";
 import { prepareFirstData, type PlacedMember } from "./first-data.ts";
 import { LAYOUT, multiClusterEnv } from "./layout.ts";
-import { urlOf } from "./member.ts";
+import { hasSelfSignedCertificate, urlOf } from "./member.ts";
 import type { EtcdOptions } from "./options.ts";
 import { prepareHost } from "./prepare-host.ts";
 
@@ -106,6 +106,7 @@ async function enableAuth([first]: readonly PlacedMember[]): Promise<void> {
 /** For the harness's own calls of etcdctl. A runbook's shells have them only if its plan says so. */
 function tlsVariables({ first, site }: EtcdSite): Variables {
   if (!first.client.hasTls) return {};
+  if (hasSelfSignedCertificate(first)) return { ETCDCTL_INSECURE_SKIP_TLS_VERIFY: "true" };
 
   const { ca, cert, key } = clientPathsOf(site);
   return { ETCDCTL_CACERT: ca, ETCDCTL_CERT: cert, ETCDCTL_KEY: key };

@@ -48,6 +48,16 @@ test("takes the members, their unit, ports, folders and version from the site", 
   });
 });
 
+test.for([
+  ["--auto-tls", { selfSigned: true }],
+  ["--auto-tls --cert-file /etc/kv.crt --key-file /etc/kv.key", {}],
+] as const)("takes a certificate for self-signed only if etcd makes it: %s", ([flags, expected]) => {
+  const args = `--listen-client-urls https://0.0.0.0:4001 ${flags}`;
+  const { member } = platformWith({ args, files: { [`hosts/b${UNIT}`]: unitOf(2, args) } });
+
+  expect(member.tls).toEqual({ client: true, peer: false, ...expected });
+});
+
 test("varies a site with members, version and flags, and leaves its unit unchanged", () => {
   const { members, programs, site, spares } = platformWith({
     members: 1,

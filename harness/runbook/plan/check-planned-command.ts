@@ -1,5 +1,5 @@
 /** Checks that the plan gives a command what it needs: values, variables, and an entry that fits it. */
-import { LOAD_BALANCER_VARIABLE } from "../../sandbox/cluster/index.ts";
+import { LOAD_BALANCER_VARIABLE, needsClientCertificate } from "../../sandbox/cluster/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { asksForHelp, flagValuesOf, hasSubcommand } from "../commands/calls.ts";
@@ -12,7 +12,7 @@ import type { RunbookSource } from "./plan-file.ts";
 import { ask, type QuestionLocation, type Question } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { sourcedFilesOf } from "./sourced-files.ts";
-import { ETCDCTL_VARIABLES } from "./steps.ts";
+import { ETCDCTL_VARIABLES, etcdctlFlagOf } from "./steps.ts";
 import { findUnsetVariables, isListed, isSetByShell, OWN_VARIABLE, hiddenValueNames, type RunEnv } from "./values.ts";
 
 const DEFAULT_ENDPOINT = "127.0.0.1:2379";
@@ -134,16 +134,16 @@ function* checkEtcdctlVariables(
     hasVariable("ETCDCTL_CERT") || script.includes("etcdctl.env") || /--cert\b/.test(planned.command);
   const hasEndpointsVariable = hasVariable("ETCDCTL_ENDPOINTS");
   const tlsCalls = calls.filter((call) => hasEndpointsVariable || !callsPlainLoopback(call, env));
-  const hasTls = env.member?.tls?.client !== false;
+  const hasAuthority = needsClientCertificate(env.member ?? {});
   // An installer may put the certificates into a profile, or into a script around etcdctl.
   const isKnown = env.inventory?.hasInstaller !== true;
-  if (isKnown && hasTls && tlsCalls.some(needsCertificate) && !hasCertificate) {
+  if (isKnown && hasAuthority && tlsCalls.some(needsCertificate) && !hasCertificate) {
     yield ask("no-certificates", location, { subject: "ETCDCTL_*" });
   }
 
   const flags = new Set(calls.flatMap(({ words }) => words.map((word) => word.split("=")[0])));
   for (const variable of ETCDCTL_VARIABLES) {
-    const flag = variable.replace("ETCDCTL_", "--").toLowerCase();
+    const flag = etcdctlFlagOf(variable);
     // A runbook that names the variable may unset it.
     const isSet = isListed(variable, source) && !script.includes(variable);
     if (isSet && flags.has(flag)) yield ask("flag-and-variable", location, { subject: variable, name: flag });

@@ -28,7 +28,13 @@ export const ETCDCTL_VARIABLES: readonly string[] = [
   "ETCDCTL_CACERT",
   "ETCDCTL_CERT",
   "ETCDCTL_KEY",
+  "ETCDCTL_INSECURE_SKIP_TLS_VERIFY",
 ];
+
+/** The flag that sets the same as one of `ETCDCTL_VARIABLES`, such as `--cacert`. */
+export function etcdctlFlagOf(variable: string): string {
+  return variable.replace("ETCDCTL_", "--").replaceAll("_", "-").toLowerCase();
+}
 
 /** Parses an entry's `if`. */
 export function conditionOf(entry: Entry): StepCondition | null {

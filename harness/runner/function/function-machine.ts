@@ -6,7 +6,7 @@ import { quote, type Options, type ProcessPromise } from "zx/core";
 import { commandLineOn, createShell, requireAbsolute, type ShellCall } from "../../sandbox/cluster/index.ts";
 import { millisecondsOf } from "../../core/index.ts";
 import { SHUTDOWN_MARKER, UNSET_LIST_VARIABLE, type Machine } from "../../sandbox/machine/index.ts";
-import { ETCDCTL_VARIABLES, type MachineFacts, type StepStart } from "../../runbook/index.ts";
+import { ETCDCTL_VARIABLES, etcdctlFlagOf, type MachineFacts, type StepStart } from "../../runbook/index.ts";
 import type { StepReporter } from "./function-steps.ts";
 
 /** Replaces zx's `set -euo pipefail`, so that a script stops as in machine/shell-driver.sh. */
@@ -70,10 +70,7 @@ function refusedDuringShutdown(name: string, command: string): string {
 function presetsToUnset(command: string): readonly string[] {
   if (!/\betcdctl\b/.test(command)) return ETCDCTL_VARIABLES;
 
-  return ETCDCTL_VARIABLES.filter((variable) => {
-    const flag = variable.slice("ETCDCTL_".length);
-    return new RegExp(`--${flag}\\b`, "i").test(command);
-  });
+  return ETCDCTL_VARIABLES.filter((variable) => new RegExp(`${etcdctlFlagOf(variable)}\\b`, "i").test(command));
 }
 
 function quotePath(path: string): string {

@@ -10,7 +10,7 @@ import {
   type Endpoints,
 } from "../store/index.ts";
 import type { Cluster } from "./cluster.ts";
-import { isRebooted, LOAD_BALANCER_VARIABLE } from "./features.ts";
+import { isRebooted, LOAD_BALANCER_VARIABLE, needsClientCertificate } from "./features.ts";
 import {
   apiUrlOf,
   nodesOfGroup,
@@ -27,7 +27,7 @@ import { mayHash } from "./start-data.ts";
 /** The timeout for a graceful stop. An API server waits up to a minute for open requests. */
 const STOP_TIMEOUT_MS = 75_000;
 
-/** For members without TLS. */
+/** For members without TLS, or with self-signed certificates. */
 export const NO_CREDENTIALS: Credentials = { authority: "", certificate: "", key: "" };
 
 /** A platform whose `setup` has run. */
@@ -85,7 +85,7 @@ async function reachMembers(group: NodeGroup, started: StartedPlatform): Promise
   const exposedUrls = await expose?.(group.members.map(statefulSetPod), portsOf(group).client);
 
   return {
-    credentials: group.member.tls?.client === false ? NO_CREDENTIALS : credentialsOf(started.platform.store, started),
+    credentials: needsClientCertificate(group.member) ? credentialsOf(started.platform.store, started) : NO_CREDENTIALS,
     urlOf: (node) => exposedUrls?.[group.members.indexOf(node)] ?? nodeNamed(nodes, node).clientUrl,
   };
 }

@@ -115,3 +115,8 @@ export function clusterSettingsOf(platform: Platform): Partial<ClusterSettings> 
   }
   return { ...settings, ...platform.settings };
 }
+
+/** Whether a CA has signed the certificate of the members' client port, so that a client needs credentials. */
+export function needsClientCertificate({ tls }: Pick<Member, "tls">): boolean {
+  return tls?.client !== false && tls?.selfSigned !== true;
+}

@@ -65,7 +65,7 @@ const MEMBER_SCHEMA = z.strictObject({
   pathsByNode: z
     .record(name, z.strictObject({ dataDir: path, walDir: path.optional(), configFile: path.optional() }))
     .optional(),
-  tls: z.strictObject({ client: z.boolean(), peer: z.boolean() }).optional(),
+  tls: z.strictObject({ client: z.boolean(), peer: z.boolean(), selfSigned: z.boolean().optional() }).optional(),
   pki: z.strictObject({ authorities: z.array(path.endsWith(".crt")), certificates: z.array(path) }).optional(),
   ports: z.strictObject({ client: port, peer: port, api: port }).partial().optional(),
   apiServer: oneOf(

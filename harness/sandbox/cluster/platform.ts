@@ -192,8 +192,13 @@ export interface Member {
   readonly pki?: { readonly authorities: readonly string[]; readonly certificates: readonly string[] } | undefined;
   /** Default: 2379 and 2380 for etcd, 8001 and 9001 for dqlite, and 6443 for the API server. */
   readonly ports?: { readonly client?: number; readonly peer?: number; readonly api?: number } | undefined;
-  /** Whether etcd uses TLS on each of its ports. Default: on both. */
-  readonly tls?: { readonly client: boolean; readonly peer: boolean } | undefined;
+  /**
+   * Whether etcd uses TLS on each of its ports. Default: on both. With `selfSigned`, as with etcd's `--auto-tls`, clients
+   * need no certificate, and don't verify the member's.
+   */
+  readonly tls?:
+    | { readonly client: boolean; readonly peer: boolean; readonly selfSigned?: boolean | undefined }
+    | undefined;
   /**
    * The API server, if it runs apart from the member: a service on the same machine, a StatefulSet with one pod for each
    * member, or a Deployment whose pods have its name as their label `app`. A client reaches any pod of a Deployment.

@@ -6,9 +6,19 @@ import type { Credentials } from "./authority.ts";
 /** By default, OpenSSL 3.5 also makes a post-quantum key for each connection, which blocks the thread for over 1 ms. */
 const KEY_EXCHANGES = "X25519:P-256:P-384:P-521";
 
-/** The TLS context of a drill's client. Share it among connections. */
+const contextsWithoutAuthority = new WeakSet<SecureContext>();
+
+/** The TLS context of a drill's client. Share it among connections. An empty `ca` stands for self-signed servers. */
 export function clientTlsContext(credentials: Pick<SecureContextOptions, "ca" | "cert" | "key">): SecureContext {
-  return createSecureContext({ ...credentials, ecdhCurve: KEY_EXCHANGES });
+  const context = createSecureContext({ ...credentials, ecdhCurve: KEY_EXCHANGES });
+  if (credentials.ca === "") contextsWithoutAuthority.add(context);
+
+  return context;
+}
+
+/** Whether a client with this context verifies the server's certificate. */
+export function verifiesServer(context: SecureContext): boolean {
+  return !contextsWithoutAuthority.has(context);
 }
 
 const replacedCredentials = new SharedTable<Credentials>("replaced-credentials");

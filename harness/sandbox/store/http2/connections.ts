@@ -11,7 +11,7 @@ import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls, type SecureContext, type TLSSocket } from "node:tls";
 import { codeOf } from "../../../core/index.ts";
 import { currentUrl } from "../moved-hosts.ts";
-import { replacedTlsContext } from "../tls-context.ts";
+import { replacedTlsContext, verifiesServer } from "../tls-context.ts";
 import { setDeadline, type CallStage, type TransportFailure } from "../outcomes.ts";
 
 /** A client that connects on first use and never retries. After disposal, requests in flight return `closed`. */
@@ -188,7 +188,8 @@ export function openLink({ clientUrl, credentials, windowBytes }: TlsTarget, onC
   const shakeHands = (): void => {
     stage = "handshake";
     const secureContext = replacedTlsContext(clientUrl) ?? credentials;
-    const socket = connectTls({ socket: tcpSocket, host: hostname, secureContext, ALPNProtocols: ["h2"] });
+    const trust = { secureContext, rejectUnauthorized: verifiesServer(secureContext) };
+    const socket = connectTls({ socket: tcpSocket, host: hostname, ...trust, ALPNProtocols: ["h2"] });
     tlsSocket = socket;
     watchSocket(socket);
 
