@@ -1,5 +1,5 @@
 /** In `# rm a`, the `#` may start a comment or be root's prompt. Only the plan decides; this file says when to ask. */
-import { dedent, isBareCommand, looksLikeOutput, startsWithProgram } from "./lines.ts";
+import { dedent, hasPrompt, isBareCommand, looksLikeOutput, startsWithProgram } from "./lines.ts";
 import { commandsOf, type BlockContent, type Command } from "./split.ts";
 
 /** How a block reads if its plan says that `#` is root's prompt. */
@@ -38,7 +38,13 @@ export function readWithRootPrompt(
   const hasContinuedComment = promptedCommands.some(({ line }) =>
     continuesWithoutHash(lines[line - firstLine] ?? "", lines[line - firstLine + 1]),
   );
-  return { content, promptedCommands, isPlausible: hasContinuedComment || hasOnlyHashedCommands(lines, isShell) };
+  // Where `$` marks the user's commands, `#` often marks root's.
+  const hasBothPrompts = lines.some(hasPrompt) && promptedCommands.some((command) => startsWithProgram(command.text));
+  const hasOnlyPath = plain.commands.length === 0 && promptedCommands.some((command) => /^\.?\//.test(command.text));
+
+  const isPlausible =
+    hasContinuedComment || hasBothPrompts || (isShell && hasOnlyPath) || hasOnlyHashedCommands(lines, isShell);
+  return { content, promptedCommands, isPlausible };
 }
 
 function withDollarPrompt(line: string, nextLine: string | undefined): string {

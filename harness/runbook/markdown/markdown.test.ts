@@ -22,6 +22,7 @@ test.each([
   ["a command that continues a list item", page("1. Delete it:", "", "    rm a"), "rm a"],
   ["a fence in an indented tab", page('=== "A"', "", "    Text", "", "    ```", "    ./stop", "    ```"), "./stop"],
   ["a <pre> with entities and tags", page("<pre><code>a &amp;&amp; <b>b</b> &gt; c", "</code></pre>"), "a && b > c"],
+  ["a <pre> whose placeholder looks like a tag", page("<pre>rm -r /data/<name>/wal</pre>"), "rm -r /data/<name>/wal"],
   ["a <pre> in a quotation", page("> Run <pre>a", "> b</pre>"), "a\nb"],
   ["a <pre> with a blank line", page("<div>", "<pre>", "a", "", "b", "</pre>", "</div>"), "a\n\nb"],
   ["a <pre> in an admonition", page("!!! note", "", "    <pre>./stop</pre>"), "./stop"],

@@ -6,6 +6,8 @@ import { parseFragment, type DefaultTreeAdapterTypes as Html } from "parse5";
 import type { ParsedCode } from "./blocks.ts";
 
 const WITH_RAW_HTML = { allowDangerousHtml: true };
+/** Within `<pre>`, these are markup even without an end tag. */
+const OFTEN_UNCLOSED = new Set(["code", "img", "p", "wbr"]);
 
 /** Lists the elements that start in `siblings[index]`, which is a piece of HTML, a paragraph or a heading. */
 export function preElementsAt(siblings: readonly RootContent[], index: number): readonly ParsedCode[] {
@@ -28,7 +30,8 @@ function hasTag(node: RootContent, tag: RegExp): boolean {
 function preElementsIn(nodes: readonly RootContent[]): readonly ParsedCode[] {
   const linesAbove = (nodes[0]?.position?.start.line ?? 1) - 1;
   const pageEndLine = nodes.at(-1)?.position?.end.line ?? 1;
-  const fragment = parseFragment(render(nodes), { sourceCodeLocationInfo: true });
+  const html = render(nodes);
+  const fragment = parseFragment(html, { sourceCodeLocationInfo: true });
 
   return preElementsBelow(fragment).map((element) => {
     const { endTag, startLine = 1 } = element.sourceCodeLocation ?? {};
@@ -36,7 +39,7 @@ function preElementsIn(nodes: readonly RootContent[]): readonly ParsedCode[] {
     const lastLine = Math.min(linesAbove + (endTag?.startLine ?? Infinity), pageEndLine);
 
     // HTML drops a line break directly after `<pre>`, so the lines are counted from the end.
-    const content = textOf(element);
+    const content = contentOf(element, html);
     const textLine = Math.max(line, lastLine - content.split("\n").length + 1);
 
     const code = { form: "html", line, lastLine, text: content.replace(/\n$/, ""), textLine } as const;
@@ -61,8 +64,18 @@ function preElementsBelow({ childNodes }: Html.ParentNode): readonly Html.Elemen
   });
 }
 
-function textOf(node: Html.ChildNode): string {
+function contentOf({ childNodes }: Html.Element, html: string): string {
+  return childNodes.map((child) => textOf(child, html)).join("");
+}
+
+function textOf(node: Html.ChildNode, html: string): string {
   if ("value" in node) return node.value;
   if (!("tagName" in node)) return "";
-  return node.tagName === "br" ? "\n" : node.childNodes.map(textOf).join("");
+  if (node.tagName === "br") return "\n";
+
+  // A browser hides the placeholder in `rm -r /data/<name>`, and what is left must not run without a question.
+  const { endTag, startTag } = node.sourceCodeLocation ?? {};
+  const isPlaceholder = startTag !== undefined && endTag === undefined && !OFTEN_UNCLOSED.has(node.tagName);
+  const placeholder = isPlaceholder ? html.slice(startTag.startOffset, startTag.endOffset) : "";
+  return placeholder + contentOf(node, html);
 }

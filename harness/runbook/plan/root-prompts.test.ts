@@ -24,6 +24,8 @@ function commandsOf(source: RunbookSource): string[] {
 const AMBIGUOUS_BLOCKS = [
   { code: "# Drop the log\n# rm a", asPrompt: ["rm a"], asComment: [] },
   { code: "恢复：\n# rm a\n# rm b", asPrompt: ["rm a", "rm b"], asComment: [] },
+  { code: "$ ls -l\n# rm a", asPrompt: ["ls -l", "rm a"], asComment: ["ls -l"] },
+  { code: "# /opt/restore.sh\nRestored", asPrompt: ["/opt/restore.sh"], asComment: [] },
   { code: "  # rm a", asPrompt: ["rm a"], asComment: [] },
   { code: "# cp a b\n# mv a c && \\\n  rm d", asPrompt: ["cp a b", "mv a c && \\\n  rm d"], asComment: ["rm d"] },
   { code: "ls\n# tool a &&\n  rm d", asPrompt: ["ls", "tool a &&\n  rm d"], asComment: ["ls", "rm d"] },
