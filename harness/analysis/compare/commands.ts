@@ -25,6 +25,8 @@ export interface DescribedSteps {
   readonly entries: unknown;
   /** Each block, paragraph, command and comment of the runbook, whether or not it runs. */
   readonly texts: readonly string[];
+  /** The commands in the sections that the plan skips. */
+  readonly skippedTexts: readonly string[];
 }
 
 /** The texts that only one version of the runbook has. An edited text is in both lists. */
@@ -37,18 +39,24 @@ type CommandTest = (a: DescribedCommand, b: DescribedCommand) => boolean;
 export function compareSteps(base: DescribedSteps, head: DescribedSteps): readonly Difference[] {
   const edit = { removed: without(base.texts, head.texts), added: without(head.texts, base.texts) };
   const pairs = pairCommands(base, head, edit);
-
-  // Without a change to the plan, a recovery command can still move into a block that runs before the fault.
-  if (isDeepStrictEqual(base.entries, head.entries)) {
-    return pairs.filter(({ after, before }) => after.isBeforeFault && !before.isBeforeFault).flatMap(comparePair);
-  }
-
   const paired = new Set(pairs.flatMap(({ after, before }) => [before, after]));
-  const removed = base.commands.filter((command) => !paired.has(command) && !isDeletedBy(edit, command));
+  const isSamePlan = isDeepStrictEqual(base.entries, head.entries);
+
+  const newlySkipped = without(head.skippedTexts, base.skippedTexts);
+  const isStillOnPage = (command: DescribedCommand): boolean =>
+    newlySkipped.some((text) => sharesMostWords(command, { text })) || !(isSamePlan || isDeletedBy(edit, command));
+  const removals = base.commands
+    .filter((command) => !paired.has(command) && isStillOnPage(command))
+    .map((command) => ({ subject: subjectOf(command), before: formatCommand(command), after: undefined }));
+
+  // Without a change to the plan, a command can still move into a skipped section, or before the fault.
+  const movedEarlier = pairs.filter(({ after, before }) => after.isBeforeFault && !before.isBeforeFault);
+  if (isSamePlan) return [...removals, ...movedEarlier.flatMap(comparePair)];
+
   const added = head.commands.filter((command) => !paired.has(command) && !followsRunbook(command, pairs));
 
   return [
-    ...removed.map((command) => ({ subject: subjectOf(command), before: formatCommand(command), after: undefined })),
+    ...removals,
     ...added.map((command) => ({ subject: subjectOf(command), before: undefined, after: formatCommand(command) })),
     ...pairs.flatMap(comparePair),
     ...compareOrder(pairs, base),
@@ -95,7 +103,7 @@ function pairCommands(base: DescribedSteps, head: DescribedSteps, edit: RunbookE
   return head.commands.flatMap((command) => pairByHead.get(command) ?? []);
 }
 
-function sharesMostWords(a: DescribedCommand, b: DescribedCommand): boolean {
+function sharesMostWords(a: DescribedCommand, b: { readonly text: string }): boolean {
   const words = new Set(a.text.split(/\s+/));
   const otherWords = new Set(b.text.split(/\s+/));
   return 2 * words.intersection(otherWords).size >= Math.max(words.size, otherWords.size);

@@ -3,7 +3,13 @@ import { findDifferences, type DrillDescription } from "./differences.ts";
 
 /** A drill whose runbook as written, and whose corrected one if it has one, get these values of one option. */
 function drillWith(asWritten: string, corrected?: string): DrillDescription {
-  const variantWith = (option: string) => ({ fields: { option }, commands: [], entries: [], texts: [] });
+  const variantWith = (option: string) => ({
+    fields: { option },
+    commands: [],
+    entries: [],
+    texts: [],
+    skippedTexts: [],
+  });
   return { asWritten: variantWith(asWritten), corrected: corrected ? variantWith(corrected) : undefined, files: {} };
 }
 
@@ -19,7 +25,7 @@ test.for<[string, DrillDescription, string[]]>([
 
 test("lists a stricter objective only if a file of the drill has changed", () => {
   const drillWithRto = (rto: string, digest: string): DrillDescription => ({
-    asWritten: { fields: { "objectives.rto": rto }, commands: [], entries: [], texts: [] },
+    asWritten: { fields: { "objectives.rto": rto }, commands: [], entries: [], texts: [], skippedTexts: [] },
     files: { "file drill.ts": digest },
   });
 

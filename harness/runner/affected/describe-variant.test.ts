@@ -270,3 +270,16 @@ test.for([
 ])("refuses the client prefix $prefix, which overlaps Drillbook's keys", ({ cluster, prefix }) => {
   expect(() => drillWith({ cluster, clientPrefixes: [prefix] })).toThrow("overlaps");
 });
+
+test.for([
+  ["as it is", "sync --all", ['step "sync --all"']],
+  ["with an edit", "sudo sync --all", ['step "sync --all"']],
+  ["unless the section gets an unrelated one", "date", []],
+] as const)("reports a command that moves into a skipped section, %s", ([, addedCommand, subjects]) => {
+  const plan = { steps: [COPY, START], skip: { Upkeep: "not drilled" } };
+  const upkeepWith = (command: string): string => `## Upkeep\n\n\`\`\`sh\nuptime\n${command}\n\`\`\`\n`;
+  const base = { plan, blocks: ["scp backup.db n2:", "systemctl start etcd\nsync --all"], prose: upkeepWith("") };
+  const head = { plan, blocks: ["scp backup.db n2:", "systemctl start etcd"], prose: upkeepWith(addedCommand) };
+
+  expect(changedSubjects(base, head)).toEqual(subjects);
+});

@@ -6,7 +6,9 @@ import {
   blocksOf,
   buildPlan,
   entryAt,
+  pageOf,
   SAME_SHELL,
+  unskippedBlocks,
   type Block,
   type PlannedCommand,
   type RunbookSource,
@@ -41,7 +43,7 @@ export function describeVariant(
     ...withPrefix("plan.", plan),
     ...withPrefix("plan.promises.", otherPromises),
   });
-  if (source === undefined) return { fields, commands: [], entries: [], texts: [] };
+  if (source === undefined) return { fields, commands: [], entries: [], texts: [], skippedTexts: [] };
 
   runSecrets.addFrom(source.text);
   const blocks = blocksOf(source.text, source.file);
@@ -55,7 +57,11 @@ export function describeVariant(
 
   const { plannedCommands } = buildPlan(source);
   const commands = plannedCommands.map((planned) => describeCommand(planned, source, blocks, flattener));
-  return { fields, commands, entries: { before, steps }, texts: parts.map(({ text }) => text) };
+  const drilled = new Set(unskippedBlocks(source));
+  const skippedTexts = pageOf(source).flatMap((block) =>
+    drilled.has(block) ? [] : block.commands.map(({ text }) => text),
+  );
+  return { fields, commands, entries: { before, steps }, texts: parts.map(({ text }) => text), skippedTexts };
 }
 
 /** Leaves out empty records and lists, which mean nothing in a plan. */
