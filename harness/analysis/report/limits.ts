@@ -149,5 +149,7 @@ function namesMember(
   // Code may choose its machines while it runs, as with Ansible's `group_by`.
   const { givenMachines, text } = runbook;
   const isNamedAnywhere = givenMachines === undefined || givenMachines.includes(member) || wholeName.test(text);
-  return (role === member && isNamedAnywhere) || wholeName.test(written);
+  // A plan can map a member's name to a role, such as the failed member. The command then has another name.
+  const isNamedInCommand = wholeName.test(written) && wholeName.test(command);
+  return (role === member && isNamedAnywhere) || isNamedInCommand;
 }
