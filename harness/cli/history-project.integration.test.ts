@@ -1,6 +1,7 @@
 import { appendFileSync, cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { commitChange } from "../../fixtures/git-project.ts";
 import { writeFilesIn } from "../../fixtures/sites/write-files.ts";
 import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
 import { digestsOfDrill } from "../runner/load/drill-digests.ts";
@@ -75,4 +76,18 @@ test("gives a drill other digests only when its own files change", async () => {
 
   appendFileSync(at("drills/quorum-loss/runbook.md"), readFileSync(at("drills/hang/drill.ts")));
   expect(await digestsOf("quorum-loss")).toEqual({ ...example, runbook: expect.not.stringContaining(example.runbook) });
+});
+
+test("gives a site another digest when a file that its setup names changes", async () => {
+  cpSync(SITE, at("site"), { recursive: true });
+  appendFileSync(at("site/site.yaml"), "setup: prepare.sh\n");
+  writeFilesIn(terminal().cwd, { "site/prepare.sh": "#!/bin/sh\ncp pki/member.pem /etc/\n", "pki/member.pem": "a" });
+  writeDrill("etcd", '{ site: "../../site" }');
+  commitChange(terminal().cwd);
+
+  const entry = { id: "hang", file: at("drills/hang/drill.ts") };
+  const before = await digestsOfDrill(entry, await loadDrill(entry));
+  appendFileSync(at("pki/member.pem"), "b");
+
+  expect((await digestsOfDrill(entry, await loadDrill(entry))).site).not.toBe(before.site);
 });

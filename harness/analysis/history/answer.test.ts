@@ -115,7 +115,7 @@ test("lists the disasters without a drill, and the sections that no drill runs",
 
 test("says that it does not know what is not drilled without the project", () => {
   expect(answerFor([run(0)], [])).toMatchObject({
-    headline: "1 of 1 drill recovered last night.",
+    headline: "1 of 1 drill recovered in the last 36 h.",
     isCoverageComplete: false,
     otherGaps: [expect.stringContaining("It is not known")],
   });

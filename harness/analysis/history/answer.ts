@@ -127,9 +127,8 @@ function hasRecentRun({ trends, unstarted }: DrillRuns, moment: Moment): boolean
 }
 
 function headlineOf(rows: readonly Row[], disasters: readonly ClusterDisaster[], { maxAgeMs }: Moment): string {
-  const period = maxAgeMs <= DEFAULT_MAX_AGE_MS ? "last night" : `in the last ${formatAge(maxAgeMs)}`;
   const recoveredCount = rows.filter(({ state }) => state === "recovered").length;
-  const recoveries = `${recoveredCount} of ${plural(rows.length, "drill")} recovered ${period}.`;
+  const recoveries = `${recoveredCount} of ${plural(rows.length, "drill")} recovered in the last ${formatAge(maxAgeMs)}.`;
   if (disasters.length === 0) return recoveries;
 
   const drilledIds = new Set(rows.filter(({ isDrilled }) => isDrilled).map(({ drillId }) => drillId));

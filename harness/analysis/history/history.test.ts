@@ -66,6 +66,13 @@ describe("history", () => {
     );
   });
 
+  test("counts no flip when the site was edited", () => {
+    const digests = { drill: "a", runbook: "b", site: "c" };
+    const failure = night(0, { outcome: "failed", digests: { ...digests, site: "old" } });
+
+    expect(shown([failure, night(1, { digests })])).not.toContain("flipped");
+  });
+
   test("flags seven slow nights, but not seven slow runs in one night", () => {
     const slowFrom = (lastDay: number): RunRecord[] =>
       times(35, (day) =>

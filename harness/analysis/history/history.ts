@@ -1,8 +1,8 @@
 /** Computes each drill's trend from the records of its runs. */
-import { isDeepStrictEqual } from "node:util";
 import { OUTCOMES_WORST_FIRST } from "../../core/index.ts";
 import { hasVerdict, mayDiscard, recoveryMsOf, type RunRecord } from "../judge/index.ts";
 import { medianWithCi, mannWhitneyPValue, type MedianWithCi } from "../statistics/index.ts";
+import { listChanges } from "./changes.ts";
 
 export const DAY_MS = 86_400_000;
 const SUPERSEDED_AFTER_MS = 7 * DAY_MS;
@@ -57,7 +57,7 @@ export interface Trend {
   readonly lastValid: RunRecord | undefined;
   /** The first failure after the last pass. */
   readonly failingSince: RunRecord | undefined;
-  /** How often the verdict changed between runs of an unchanged runbook: `flips` times in `of` reruns. */
+  /** How often the verdict changed between runs without a change: `flips` times in `of` reruns. */
   readonly flaky: { readonly flips: number; readonly of: number };
   /** The median recovery time over the last four weeks, or since the last detected change. */
   readonly recoveryMs: MedianWithCi;
@@ -138,7 +138,7 @@ function countFlips(validRuns: readonly RunRecord[]): Trend["flaky"] {
 
   for (const [index, run] of validRuns.entries()) {
     const previous = validRuns[index - 1];
-    if (previous?.programs !== run.programs || !isDeepStrictEqual(previous.runbook, run.runbook)) continue;
+    if (previous === undefined || listChanges([previous, run]).length > 0) continue;
 
     reruns++;
     if (run.outcome !== previous.outcome) flips++;

@@ -56,7 +56,7 @@ export function factRows(trend: Trend, now: Date): [label: string, value: string
 
   if (!Number.isNaN(recoveryMs.median)) facts.set("median recovery", describeMedian(recoveryMs));
   if (flaky.of > 0) {
-    facts.set("flakiness", `the verdict flipped in ${flaky.flips} of ${flaky.of} reruns of an unchanged runbook`);
+    facts.set("flakiness", `the verdict flipped in ${flaky.flips} of ${flaky.of} reruns without a change`);
   }
 
   const retryCount = runs.filter(({ earlierAttempts }) => earlierAttempts).length;

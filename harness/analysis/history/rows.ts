@@ -71,6 +71,8 @@ export function rowOf({ drill, id, trends, unstarted }: DrillRuns, moment: Momen
   ];
 
   const trend = worst?.trend;
+  // The runs before an edit prove nothing about the drill as it is now.
+  const isChanged = objections.some(({ state }) => state === "changed");
   const shownRun = trend?.lastValid ?? trend?.last;
   const lastValid = latestOf(trends.map((other) => other.lastValid));
 
@@ -83,7 +85,7 @@ export function rowOf({ drill, id, trends, unstarted }: DrillRuns, moment: Momen
     lastPass: trend?.runs.findLast(({ expectsFailure, outcome }) => outcome === "passed" && !expectsFailure),
     ...figuresOfRun(shownRun, drill),
     reasons: objections.map(({ reason }) => reason),
-    proof: trend === undefined ? "" : describeEvidence(trend, trends, judgedTrends.length),
+    proof: trend === undefined || isChanged ? "" : describeEvidence(trend, trends, judgedTrends.length),
   };
 }
 
@@ -192,7 +194,7 @@ function describeEvidence(trend: Trend, allTrends: readonly Trend[], currentCoun
   if (earlierAttempts !== undefined) sentences.push(`The last run took ${earlierAttempts.length + 1} attempts.`);
   if (concessions.length > 0) {
     const kinds = unique(concessions.map(({ kind }) => kind)).join(", ");
-    sentences.push(`The last pass had ${plural(concessions.length, "exception")} (${kinds}); see its report.`);
+    sentences.push(`The last pass had exceptions (${kinds}); see its report.`);
   }
   return sentences.join(" ");
 }

@@ -8,7 +8,7 @@ import type { DrillDigests } from "../../ledger/index.ts";
 import { blocksOf, digestOf, formOf, loadCode, readSource, type TrackedFiles } from "../../runbook/index.ts";
 import { digestOfFile, projectFilesIn } from "../affected/digests.ts";
 import { filesOfInstallers } from "../affected/installer-files.ts";
-import { findMentionedFiles } from "../affected/mentioned-files.ts";
+import { findMentionedFiles, textOf } from "../affected/mentioned-files.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { filesOfDrill, filesOfRunbook } from "./drill-inputs.ts";
 import { loadScenario, runbookFileOf } from "./load-scenario.ts";
@@ -69,7 +69,7 @@ function filesOfSite(entry: CatalogueEntry, drill: Drill): readonly string[] {
     siteFile,
     ...filesAt(join(folder, "hosts")),
     ...findMentionedFiles(texts, { root: folder, rootOnMachines: folder, ignoredFiles: [] }),
-    ...(setup === undefined ? [] : [setup]),
+    ...(setup === undefined ? [] : [setup, ...trackedFilesNamedIn(textOf(setup).text, setup, drill.trackedFiles)]),
     ...filesOfInstallers(drill, entry.file),
   ];
 }
@@ -90,12 +90,12 @@ async function digestOfRunbook(entry: CatalogueEntry, drill: Drill): Promise<str
   return hash("sha256", JSON.stringify([source.text, decisions, source.scripts, calledDigest]));
 }
 
-function trackedFilesNamedIn(text: string, runbook: string, tracked: TrackedFiles | undefined): readonly string[] {
+function trackedFilesNamedIn(text: string, source: string, tracked: TrackedFiles | undefined): readonly string[] {
   if (tracked === undefined) return [];
 
   const { destination, paths, root } = tracked;
-  const scope = { root, rootOnMachines: destination, ignoredFiles: [runbook] };
-  const named = findMentionedFiles([{ text, directory: dirname(runbook) }], scope);
+  const scope = { root, rootOnMachines: destination, ignoredFiles: [source] };
+  const named = findMentionedFiles([{ text, directory: dirname(source) }], scope);
   return named.filter((file) => paths.includes(relative(root, file)));
 }
 

@@ -46,7 +46,7 @@ test("reports a pass, caches the programs, pushes the history and closes the iss
 
   expect(exitCode, all).toBe(0);
   expect(all).toMatch(/Drills\/drill.*Summary - .*PASSED/);
-  expect(all).toMatch(/Drills\/report.*Summary - .*1 of 1 drill recovered last night[^]*PASSED/);
+  expect(all).toMatch(/Drills\/report.*Summary - .*1 of 1 drill recovered in the last 18 h[^]*PASSED/);
   expect(api.issues).toMatchObject([{ state: "closed" }]);
 
   const pages = ["index.html", "site/index.html", "history.html"];
