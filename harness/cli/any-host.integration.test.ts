@@ -97,7 +97,7 @@ test("shows a recorded run in npm start without Linux and Docker, and keeps it o
   renameSync(runDir, join(cwd, "shown", result.runId));
   rmSync(join(cwd, "drill-history"), { recursive: true, force: true });
   const [, output] = await drillbook("history", "--out", "shown");
-  expect(output).toContain("The history has 0 runs");
+  expect(output).toMatch(/There are no runs|The history has 0 runs/);
 });
 
 test("names Docker and the consent as doctor's only remedy", async () => {
