@@ -14,7 +14,7 @@ export function withSiteFiles(drill: Drill, runbookFile: string, formatPath: (pa
 
   // With allowOutside, only a site can say which files are safe to copy.
   const isForApplication = drill.application !== undefined && drill.allowOutside !== true;
-  const isMarkdown = drill.runbook !== null && formOf(runbookFile) === null;
+  const isMarkdown = formOf(runbookFile) === null;
   const getsFiles = site !== undefined || isForApplication || (isMarkdown && namesWorkingDirectory(runbookFile));
   const ownFile = site?.install === undefined ? runbookFile : (drill.file ?? runbookFile);
   const trackedFiles = getsFiles ? trackedFilesOf(site, ownFile, drill.allowOutside) : undefined;

@@ -1,5 +1,5 @@
 /** Loads a script, a playbook or a function. */
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { isSeq, parseDocument } from "yaml";
 import { badInput, readScriptFile, readTextFile, refuseDeepYaml } from "../../core/index.ts";
@@ -48,7 +48,8 @@ export function optionsOwnerOf({ isInstaller }: Pick<Code, "isInstaller">): stri
 export function formOf(path: string, file: string = relative(process.cwd(), path)): CodeForm | null {
   if (/\.m?[jt]s$/.test(path)) return "function";
   if (/\.(?:ba)?sh$/.test(path)) return "script";
-  if (!existsSync(path)) return null;
+  // A drill without a runbook has only its directory in that place.
+  if (!existsSync(path) || !statSync(path).isFile()) return null;
 
   const text = readTextFile(path, file);
   if (!/\.ya?ml$/.test(path)) return text.startsWith("#!") ? "script" : null;
