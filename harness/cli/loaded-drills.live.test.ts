@@ -42,7 +42,7 @@ async function drillsLoadedBy(argv: readonly string[]): Promise<string[]> {
   return Object.keys(RUNBOOK_BY_DRILL).filter((name) => existsSync(at(name)));
 }
 
-test("loads a drill.ts only in compare, init, list, read, rto and run", async () => {
+test("loads a drill.ts only in compare, history, init, list, read, rto and run", async () => {
   using terminal = capturedTerminal();
   const loadingCommands: string[] = [];
 
@@ -53,7 +53,7 @@ test("loads a drill.ts only in compare, init, list, read, rto and run", async ()
     if (loaded.length > 0) loadingCommands.push(command.name());
   }
 
-  expect(loadingCommands.toSorted()).toEqual(["compare", "init", "list", "read", "rto", "run"]);
+  expect(loadingCommands.toSorted()).toEqual(["compare", "history", "init", "list", "read", "rto", "run"]);
 });
 
 test.each(["read", "init"])("loads only the runbook's own drill.ts in %s", async (command) => {
