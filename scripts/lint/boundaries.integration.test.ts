@@ -45,6 +45,7 @@ const ONLY_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   debug: ["core", "ledger", "machine", "cluster", "runbook", "phases"],
   "in-container": ["core", "ledger", "programs", "machine", "data-files", "debug", "runner"],
   ...Object.fromEntries(SUMMARIES.map((name) => [name, ["core", "ledger", "judge", "report", "statistics"]])),
+  history: ["core", "ledger", "judge", "report", "statistics", "rto"],
   statistics: [],
   site: ["core", "ledger"],
   terminal: ["core", "ledger", "runner"],

@@ -54,7 +54,6 @@ export function compareSteps(base: DescribedSteps, head: DescribedSteps): readon
   if (isSamePlan) return [...removals, ...movedEarlier.flatMap(comparePair)];
 
   const added = head.commands.filter((command) => !paired.has(command) && !followsRunbook(command, pairs));
-
   return [
     ...removals,
     ...added.map((command) => ({ subject: subjectOf(command), before: undefined, after: formatCommand(command) })),
