@@ -35,7 +35,7 @@ test("uses only the tested commands of CI and the tutorial in the README", () =>
     .at(-1)
     ?.replace(/ --platform .*/, "");
 
-  expect(commands).toEqual(["npm start", "npm test", initWithoutFlags, run]);
+  expect(commands).toEqual(["npm ci", "npm start", "npm test", initWithoutFlags, run]);
   expect(untested).toEqual([]);
 });
 
