@@ -5,6 +5,15 @@ import { anchorOf } from "./anchor.ts";
 
 const FOLDER = join(import.meta.dirname, "../../docs/explanation");
 
+const INTRODUCTION = `Drills show these problems and surprises in published runbooks and in the systems that they recover. Each finding says what happens, on which
+versions it was seen, how to reproduce it, and how to avoid it if it does harm.
+
+A name such as \`etcd-quorum-loss\` is a [built-in drill](../reference/drills.md), and \`DRILL.CASE\` is one of its cases. To run it, use
+\`npm run drill -- run NAME\` in a clone of the repository. If the drill declares the failure, it also runs a corrected runbook, and
+[passes if both end as expected](verdicts.md#expected-failures).
+
+*Our model* of a product is [a test cluster that imitates it](../reference/platforms.md). A finding that was seen only there may not apply to the product.`;
+
 interface Page {
   readonly title: string;
   /** Each link is relative to docs/explanation/. */
@@ -38,9 +47,5 @@ export function findingsPage(): string[] {
     return `## ${title}\n\n${items.join("\n")}`;
   });
 
-  return [
-    "# Findings",
-    "Drills have revealed these problems and surprises in published runbooks and in the systems that they recover. Follow a link for the conditions and the fix.",
-    ...sections,
-  ];
+  return ["# Findings", INTRODUCTION, ...sections];
 }
