@@ -1,9 +1,7 @@
 /** Renders docs/reference/accuracy.md. */
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import firstResults from "../../fixtures/accuracy/first-results.json" with { type: "json" };
-import laterResults from "../../fixtures/accuracy/later-results.json" with { type: "json" };
-import { RUNBOOKS, type CampaignRunbook } from "../../fixtures/accuracy/runbooks.ts";
+import { RUNBOOKS } from "../../fixtures/accuracy/runbooks.ts";
 import { hasRightOutcome, type Score } from "../../fixtures/accuracy/score.ts";
 import { table } from "../generate-docs/reference.ts";
 
@@ -14,37 +12,32 @@ type Scores = ReadonlyMap<string, Score>;
 
 const SOUND = RUNBOOKS.filter(({ defect }) => defect === undefined);
 const FAULTY = RUNBOOKS.filter(({ defect }) => defect !== undefined);
-const FROM_INCIDENTS = FAULTY.filter(({ defect }) => defect?.round === "first");
-const FIRST_SCORES = new Map(Object.entries(firstResults.scores)) as Scores;
-const FROM_LATER_INCIDENTS = FAULTY.filter(({ defect }) => defect?.round === "later");
-const LATER_SCORES = new Map(Object.entries(laterResults.scores)) as Scores;
+const HARMLESS = FAULTY.filter(({ defect }) => defect?.isHarmless);
 
-/** Written by hand. A ledger holds the text of its runbook, so those of other people's procedures are not stored. */
+/** Not computed. A ledger holds the text of its runbook, so those of other people's procedures are not stored. */
 const PUBLISHED = readFileSync(new URL("published.md", import.meta.url), "utf8").trim();
 
 const INTRODUCTION = `We measure how often Drillbook's verdict is right in two ways: on procedures that other teams have published, and on our own
 runbooks, in which we plant known mistakes.`;
 
-const OWN_RUNBOOKS = `We wrote ${SOUND.length} correct runbooks, and ${FAULTY.length} copies with one mistake each. We recorded a drill of each on a real cluster.
-The first row of this table shows how the current version judges those recordings.`;
+const OWN_RUNBOOKS = `The repository has a recorded drill on a real cluster for each of ${SOUND.length} correct runbooks, and for ${FAULTY.length} copies with one mistake each.
+This table shows how the current version judges those recordings. To compute it, run \`npm run accuracy -- --stored\`.`;
 
-const UNSEEN_MISTAKES = `**We used these recordings to improve Drillbook, so expect it to explain fewer of your own mistakes.** The two "New mistakes" rows are a
-better estimate. For each of them, we took mistakes from published incidents, and scored Drillbook before we had adapted it to those mistakes.
+const UNSEEN_MISTAKES = `**Drillbook's rules were developed against these recordings, so expect it to explain fewer of your own mistakes.** There is no current figure
+for mistakes that it has not seen.`;
 
-In the sample from before 0.5.0, ${Object.keys(laterResults.falseStatements).length} verdicts blamed the wrong thing or suggested a wrong fix. One runbook in that sample passed although we expected it to fail.
-The pass turned out to be correct, because the planted mistake had no effect in our drill. The first row counts that pass as right.`;
+const METHOD = `The runbooks and their [expected verdicts](../../fixtures/recordings/) are model-labelled. Before each run, a language model recorded the faulty line, and
+keywords for the cause and the fix. If the mistake is a missing command, the faulty line is the step that made the command necessary. For example, a
+missing \`chown\` belongs to the restore command.
 
-const METHOD = `Before each run, we [wrote down](../../fixtures/recordings/) the faulty line, and keywords for the cause and the fix. If the mistake is
-a missing command, the faulty line is the step that made the command necessary. For example, a missing \`chown\` belongs to the restore command.
-
+- The **outcome** is right if a correct runbook passes, and a faulty one fails. A mistake that has no effect in its drill must pass, which applies to ${HARMLESS.length} of them.
 - The **cause** is right if the verdict's explanation contains the keywords. Text that the verdict quotes from the runbook doesn't count.
 - The **line** is right if the verdict marks the faulty line as a cause. It is wrong if the verdict reports any cause that marks only other lines.
 - The **fix** is right if every suggested fix contains the keywords. We count only verdicts that suggest a fix. We don't test whether the suggested fix works.
-- The **state** is right if the verdict's first [failure state](../explanation/failures.md#failure-states) is the one that we expected. We specified a state for only ten runbooks.
+- The **state** is right if the verdict's first [failure state](../explanation/failures.md#failure-states) is the expected one. Only ten runbooks specify a state.
 
-The drills used seed 1 and 30 writes per second, except for seven correct runbooks that ran on an overloaded computer, at a write rate that Drillbook chose.
-We recorded four drills twice. The first time, three of them had no clear result because the computer was busy, and \`script.force.no-reload\` had passed because of a bug in
-our test machines, which we fixed.`;
+The recordings use seed 1 and 30 writes per second, except for seven correct runbooks that ran on an overloaded host, at a write rate that Drillbook chose.
+A drill is recorded again if a busy host or a defect of the test machines spoils its run.`;
 
 export function accuracyPage(scores: Scores): string {
   const blocks = [
@@ -68,18 +61,11 @@ export function accuracyPage(scores: Scores): string {
 }
 
 function totalsTable(scores: Scores): string {
-  return table(
-    ["Sample", "Right outcome", "Right cause and line", "Wrong line", "Right fix"],
-    [
-      ["**All runbooks, current version**", ...totalsCells(RUNBOOKS, scores)],
-      [`New mistakes, before 0.5.0 (\`${laterResults.commit}\`)`, ...totalsCells(FROM_LATER_INCIDENTS, LATER_SCORES)],
-      [`New mistakes, before 0.4.0 (\`${firstResults.commit}\`)`, ...totalsCells(FROM_INCIDENTS, FIRST_SCORES)],
-    ],
-  );
+  return table(["Right outcome", "Right cause and line", "Wrong line", "Right fix"], [totalsCells(scores)]);
 }
 
-function totalsCells(runbooks: readonly CampaignRunbook[], scores: Scores): readonly string[] {
-  const recorded = runbooks.flatMap(({ name }) => scores.get(name) ?? []);
+function totalsCells(scores: Scores): readonly string[] {
+  const recorded = RUNBOOKS.flatMap(({ name }) => scores.get(name) ?? []);
   const explanations = recorded.flatMap(({ explanation }) => explanation ?? []);
   const withFix = explanations.filter(({ fix }) => fix !== "none");
 
