@@ -6,7 +6,7 @@ import type { DrillResult } from "./analysis/judge/index.ts";
 import { drillsToRun } from "./runner/load/drills-to-run.ts";
 import { checkReporter } from "./runner/load/load-reporters.ts";
 import type { Reporter } from "./runner/reporter.ts";
-import { MAX_RETRIES } from "./runner/request.ts";
+import { MAX_RETRIES } from "./runner/options.ts";
 
 /** The options of `runDrill`. They mean the same as the flags of `drillbook run`. */
 export interface RunDrillOptions {

@@ -1,5 +1,5 @@
 /** What the files in commands/ share. They import what does the work only when they run, to keep startup fast. */
-import type { RunOptions } from "../runner/request.ts";
+import type { RunOptions } from "../runner/options.ts";
 import type { Terminal } from "../runner/terminal/index.ts";
 
 /** Options that only tests set. */

@@ -28,7 +28,7 @@ import {
   findRemovedDrills,
   loadVersion,
   readBaseDrills,
-} from "../runner/affected/changed-drills.ts";
+} from "../runner/series/changed-drills.ts";
 import { changedFiles } from "../runner/git/changes.ts";
 import { repositoryRootOf } from "../runner/git/repository.ts";
 import { projectDrillsDir } from "../runner/load/catalogue.ts";

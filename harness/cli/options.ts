@@ -4,7 +4,7 @@ import { MAX_GIGABYTES, parseDurationMs } from "../core/index.ts";
 import type { Shard } from "../ledger/index.ts";
 import { SNAP_OPTIONS } from "../runner/with-values.ts";
 import type { SubstrateKind } from "../sandbox/machine/index.ts";
-import { SEED_COUNT } from "../runner/request.ts";
+import { SEED_COUNT } from "../runner/options.ts";
 
 export const DEFAULT_OUT = "reports";
 

@@ -24,6 +24,7 @@ export * from "./text-file.ts";
 export * from "./typography.ts";
 export * from "./version.ts";
 export * from "./wrappers.ts";
+export * from "./folder.ts";
 export * from "./go-yaml.ts";
 export * from "./yaml-file.ts";
 

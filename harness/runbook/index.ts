@@ -21,47 +21,42 @@ export { sectionCoverage, type SectionCoverage } from "./plan/section-coverage.t
 export type { PlannedCommand } from "./plan/planned-command.ts";
 export { ignoredLinesOf, pageOf, unskippedBlocks } from "./plan/skipped-text.ts";
 export { withScriptInlined } from "./plan/step-script.ts";
-export {
-  ETCDCTL_VARIABLES,
-  etcdctlFlagOf,
-  earlyStartLinesOf,
-  isInVariant,
-  runbookFromPlan,
-  takesBackup,
-} from "./plan/steps.ts";
+export { ETCDCTL_VARIABLES, etcdctlFlagOf, earlyStartLinesOf, isInVariant, takesBackup } from "./plan/steps.ts";
+export { runbookFromPlan } from "./execute/runbook-from-plan.ts";
 export { workstationFolderOf } from "./plan/working-directory.ts";
 export { mappedHostsOf } from "./plan/mapped-hosts.ts";
 export { writtenCommandsOf, type WrittenCommand } from "./plan/written-commands.ts";
-export { describeMachines, expandMachineNames, machineNames, type RunEnv } from "./plan/values.ts";
+export { describeMachines } from "./plan/values.ts";
+export { DEFAULT_REPOSITORY_PATH, expandMachineNames, machineNames, WORKSTATION_ROLE, type RunEnv } from "./run-env.ts";
 export * from "./code/api.ts";
-export { DEFAULT_REPOSITORY_PATH, formOf, isRole, loadCode, type Code, type TrackedFiles } from "./code/code.ts";
+export { formOf, isRole, loadCode, type Code, type TrackedFiles } from "./code/code.ts";
 export { findInventoryFiles, inventoryFileOf } from "./code/inventory.ts";
 export { digestOf, isLeftOut, partsOf } from "./code/folder.ts";
 export { blockOf, isShellScript } from "./code/outline.ts";
-export type { FromFunction, MachineFacts, ToFunction } from "./code/function-messages.ts";
-export type { StepStart } from "./code/step-log.ts";
+export type { FromFunction, MachineFacts, ToFunction } from "./execute/code/function-messages.ts";
+export type { StepStart } from "./execute/code/step-log.ts";
 export {
   copiesOn,
   forgetCopiesChangedSince,
   missingTrackedCopies,
   restoreCopies,
   type CopiesByMachine,
-} from "./code/copied-files.ts";
-export { runInstaller } from "./code/installer.ts";
-export { initWorkTree, prepareWorkstation, runSetup } from "./code/site-setup.ts";
+} from "./execute/code/copied-files.ts";
+export { runInstaller } from "./execute/code/installer.ts";
+export { initWorkTree, prepareWorkstation, runSetup } from "./execute/code/site-setup.ts";
 export { scriptsCalledBy, trackedFileFilter, trackedFilesOf } from "./code/tracked-files.ts";
-export { openRunbook } from "./code/open.ts";
-export { installAnsiblePackages } from "./code/install-ansible.ts";
-export { checkPlaybooks } from "./code/playbook.ts";
+export { openRunbook } from "./execute/code/open.ts";
+export { installAnsiblePackages } from "./execute/code/install-ansible.ts";
+export { checkPlaybooks } from "./execute/code/playbook.ts";
 export { allItemsOf, groupsNamedBy } from "./code/playbook-tasks.ts";
 export { findMissingImports } from "./code/check-playbook.ts";
 export { hiddenSnippetsOf, snippetsOf } from "./code/snippets.ts";
 export type { Snippet } from "./commands/snippet.ts";
-export { complaintsOf, hintForCode } from "./dependencies/hints.ts";
+export { complaintsOf, hintForCode } from "./code/hints.ts";
 export { meansToCreate } from "./dependencies/creators.ts";
 export { allCallsOf, failureOf } from "./dependencies/failure.ts";
 export { isNegated, isPassive, suspectsOf, type Failure } from "./dependencies/suspects.ts";
-export { folderOf } from "./code/terminal.ts";
+export { folderOf } from "./execute/code/terminal.ts";
 export { dependenciesAtStop, listLiteralPaths, type NamedDependency } from "./dependencies/of-stop.ts";
 export {
   describeHowToAdd,
@@ -85,10 +80,10 @@ export {
   type ProductionDependency,
   type ProductionNeeds,
 } from "./dependencies/production-needs.ts";
-export { writtenSnippetsOfCode, writtenSnippetsOfMarkdown } from "./dependencies/written-snippets.ts";
+export { writtenSnippetsOfCode, writtenSnippetsOfMarkdown } from "./written-snippets.ts";
 export { checkCode, checkOptions } from "./code/check-code.ts";
-export type { BoundCode } from "./code/runner.ts";
-export { expand, newTempFolder } from "./code/terminal.ts";
+export type { BoundCode } from "./execute/code/runner.ts";
+export { expand, newTempFolder } from "./execute/code/terminal.ts";
 export { RESTORE_SHELL_STATE } from "./execute/shell-state.ts";
 export { executeUnattended, executeRunbook, executeSteps, machineFor, type ExecuteOptions } from "./execute/execute.ts";
 export { MachineShells, variablesOf } from "./execute/machine-shells.ts";
@@ -96,13 +91,14 @@ export type { NamedMachine, StartedStep, Target } from "./execute/execute-option
 export { functionsIn } from "./commands/flow.ts";
 export { callsIn } from "./commands/list-calls.ts";
 export { readRunbookCommands } from "./commands/read.ts";
-export { stepsOf, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "./runbook.ts";
+export { stepsOf, type Runbook } from "./execute/runbook.ts";
+export type { RunbookStep } from "./plan/runbook-step.ts";
 export { copiesData, isLiteralPath } from "./commands/snapshots.ts";
 export { blocksOf } from "./markdown/markdown.ts";
 export { excerpt, stripMarkup, withPossibleCommands, type Block } from "./markdown/blocks.ts";
 export { anchorOf, isInSection, sectionsOf, type Section } from "./markdown/sections.ts";
 export { filesIn } from "./code/folder.ts";
-export { addSecretsOf, addSecretsOfCode, addSecretsOfPlan, requireSecrets, sourcesOf } from "./secrets.ts";
+export { addSecretsOf, addSecretsOfCode, addSecretsOfPlan, requireSecrets, sourcesOf } from "./execute/secrets.ts";
 export type { ChangeObserver, QuorumObserver, QuorumWatch } from "./execute/execute-options.ts";
 export { restoresPreparedData } from "./plan/check-snapshots.ts";
 export { RESET_ETCDCTL } from "../sandbox/machine/index.ts";

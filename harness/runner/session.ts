@@ -11,7 +11,7 @@ import { Events } from "./events.ts";
 import { Installations } from "./installations.ts";
 import { rejectOnAbort, type Interrupts } from "./interrupts.ts";
 import type { Reporter, RunEnd } from "./reporter.ts";
-import type { RunOptions } from "./request.ts";
+import type { RunOptions } from "./options.ts";
 import type { Journal } from "./results/journal.ts";
 
 /** All that the runner knows of whoever calls it. */

@@ -140,6 +140,34 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[] | "every
   cli: "everything",
 };
 
+/**
+ * The subfolders and files of two large folders, lowest first. Each may import those in earlier rows, but not the others
+ * in its own row.
+ */
+export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  runbook: [
+    ["commands"],
+    ["markdown", "run-env.ts"],
+    ["dependencies"],
+    ["check"],
+    ["plan"],
+    ["code"],
+    ["execute", "lint", "skeleton", "written-snippets.ts"],
+    ["index.ts"],
+  ],
+  runner: [
+    ["disks.ts", "git", "install.ts", "installations.ts", "interrupts.ts", "options.ts", "progress-entry.ts", "with-values.ts"],
+    ["reporter.ts"],
+    ["events.ts", "load"],
+    ["affected", "application", "function", "request.ts"],
+    ["results"],
+    ["clean.ts", "session.ts", "worker"],
+    ["supervisor"],
+    ["suite"],
+    ["series"],
+  ],
+};
+
 /** Whether a folder's functions depend on their arguments only. `analysis/report` also writes files. */
 function isPure(folder: string): boolean {
   return folder.startsWith("analysis") && folder !== "analysis/report";
@@ -196,7 +224,7 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
       ? undefined
       : "Only `init` and `read` may import the skeleton and the linter: a run neither writes nor lints a plan.";
   }
-  if (fromFolder === toFolder) return undefined;
+  if (fromFolder === toFolder) return layerProblem(fromFolder, fromSegments, toSegments);
   if (fromFolder === "scenarios") return 'A scenario imports only "drillbook" and "drillbook/extend", as a user does.';
   if (fromFolder === "platforms") {
     return toSegments.join("/") === "harness/platform-api.ts"
@@ -216,6 +244,21 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
     return `Import harness/${toFolder}/index.ts: a folder shows its public face in that one file.`;
   }
   return undefined;
+}
+
+/** Checks an import within one folder against `LAYERS`. */
+function layerProblem(folder: string, fromSegments: readonly string[], toSegments: readonly string[]): string | undefined {
+  const layers = LAYERS[folder];
+  const fromPart = fromSegments[2] ?? "";
+  const toPart = toSegments[2] ?? "";
+  if (layers === undefined || fromPart === toPart) return undefined;
+
+  const levelOf = (part: string): number => layers.findIndex((layer) => layer.includes(part));
+  const unlistedPart = [fromPart, toPart].find((part) => levelOf(part) === -1);
+  if (unlistedPart !== undefined) return `Add ${folder}/${unlistedPart} to LAYERS in scripts/lint/allowed-imports.ts.`;
+
+  if (levelOf(toPart) < levelOf(fromPart)) return undefined;
+  return `harness/${folder}/${fromPart} must not import ${toPart}, which is not below it (scripts/lint/allowed-imports.ts has the layers).`;
 }
 
 /** `init` and `doctor` use the platforms of the public API, which imports neither. */

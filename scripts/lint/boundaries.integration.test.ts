@@ -3,13 +3,13 @@
  * and oxlint must refuse exactly the forbidden ones. A lint plugin that is not loaded would refuse none.
  */
 import { execFile } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { STORES } from "../../harness/sandbox/store/index.ts";
-import { ALLOWED_IMPORTS } from "./allowed-imports.ts";
+import { ALLOWED_IMPORTS, LAYERS } from "./allowed-imports.ts";
 import { STORE_NAMES } from "./store-names.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
@@ -113,6 +113,10 @@ const forms: readonly Planted[] = [
   { file: "harness/index.ts", source: `export * from "./cli/command.ts";\n` },
   { file: "harness/vitest.ts", source: `export * from "./cli/commands/run.ts";\n` },
   { file: "scripts/generate-docs/help.ts", source: `export * from "../../harness/cli/command-line.ts";\n` },
+  { file: "harness/runbook/plan/upward.ts", source: `export * from "../execute/runbook.ts";\n` },
+  { file: "harness/runner/worker/upward.ts", source: `export * from "../supervisor/supervisor.ts";\n` },
+  { file: "harness/runner/function/sideways.ts", source: `export * from "../affected/select.ts";\n` },
+  { file: "harness/runner/suite/unlisted.ts", source: `export * from "../new-folder/file.ts";\n` },
   { file: "harness/runner/tty.ts", source: `export * from "node:tty";\n` },
   { file: "harness/analysis/measure/disk.ts", source: `export * from "node:fs";\n` },
   { file: "harness/analysis/judge/network.ts", source: `export * from "node:net";\n` },
@@ -121,6 +125,8 @@ const forms: readonly Planted[] = [
 const fine: readonly Planted[] = [
   { file: "harness/drill/phases/whole.ts", source: `export * from "../fault/index.ts";\n` },
   { file: "harness/runner/computed.ts", source: `export const late = (name: string) => import(name);\n` },
+  { file: "harness/runner/supervisor/downward.ts", source: `export * from "../worker/messages.ts";\n` },
+  { file: "harness/runbook/execute/code/own.ts", source: `export * from "../runbook.ts";\n` },
   { file: "harness/sandbox/store/etcd/own.ts", source: `export * from "../cluster.ts";\n` },
   { file: "harness/analysis/judge/digest.ts", source: `export * from "node:crypto";\n` },
   {
@@ -226,6 +232,11 @@ async function complaintsOfOxlint(cwd: string): Promise<(rule: string) => Readon
 
 test("lists every folder in the table of imports", () => {
   expect(Object.keys(ALLOWED_IMPORTS).toSorted()).toEqual(FOLDERS.toSorted());
+});
+
+test("lists only existing files and folders in the layers", () => {
+  const paths = Object.entries(LAYERS).flatMap(([folder, layers]) => layers.flat().map((part) => join(folder, part)));
+  expect(paths.filter((path) => !existsSync(join(root, "harness", path)))).toEqual([]);
 });
 
 test("lets the top-level folders import in one direction only", () => {

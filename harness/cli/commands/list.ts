@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { exitCodeOf, printable, printableLines, PROGRAM } from "../../core/index.ts";
-import type { ListedDrill, Listing } from "../../runner/load/list-drills.ts";
+import type { ListedDrill, Listing } from "../../runner/results/list-drills.ts";
 import { truncate, writeText } from "../../runner/terminal/index.ts";
 import type { CommandContext } from "../command.ts";
 
@@ -24,7 +24,7 @@ export function addListCommand(program: Command, { exitWith, overrides, terminal
     .option("--out <dir>", "directory that contains earlier runs", "reports")
     .option("--json", "print full details as a JSON array; lists every drill unless you pass names", false)
     .action(async (selectors: string[], { json, out }: { out: string; json: boolean }) => {
-      const { listDrills } = await import("../../runner/load/list-drills.ts");
+      const { listDrills } = await import("../../runner/results/list-drills.ts");
       const { cwd, stdout } = terminal;
       const listing = await listDrills(selectors, { ...overrides, cwd, out, all: json });
 

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { pathForDisplay, printableLines, PROGRAM, shellJoin } from "../../core/index.ts";
 import type { RunEnd } from "../../runner/reporter.ts";
-import type { RunOptions } from "../../runner/request.ts";
+import type { RunOptions } from "../../runner/options.ts";
 import type { Terminal } from "../../runner/terminal/index.ts";
 import type { CommandContext } from "../command.ts";
 import { addRunOptions } from "../options.ts";

@@ -1,7 +1,7 @@
 import { InvalidArgumentError, Option, type Command } from "commander";
 import type { InterventionHandler } from "../../drill/debug/pause.ts";
 import { CONTROLS } from "../../ledger/index.ts";
-import { MAX_RETRIES, type RunOptions } from "../../runner/request.ts";
+import { MAX_RETRIES, type RunOptions } from "../../runner/options.ts";
 import type { SuiteRun } from "../../runner/suite/run-suite.ts";
 import {
   annotateFailures,

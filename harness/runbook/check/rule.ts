@@ -1,6 +1,6 @@
 /** What each form of runbook gives the checker, and what the checker gives each rule. */
 import type { Snippet } from "../commands/snippet.ts";
-import type { RunEnv } from "../plan/values.ts";
+import type { RunEnv } from "../run-env.ts";
 import type { CommandDiagnostic } from "./rule-names.ts";
 
 /** What holds for all snippets of a runbook. */

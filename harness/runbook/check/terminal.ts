@@ -1,12 +1,11 @@
 /** Finds the commands that need manual intervention. In a drill, nobody sits at the terminal. */
 import type { SyntaxNode } from "unbash";
 import { argumentsOf, hasSubcommand, sshOperands, wordsOf, type Words } from "../commands/calls.ts";
-import { programOf, type ProgramCall } from "../commands/list-calls.ts";
+import type { ProgramCall } from "../commands/list-calls.ts";
 import { excerpt } from "../markdown/blocks.ts";
 import { severityOf, type Hits, type Surroundings } from "./rule.ts";
+import { isInteractive, isPrompt } from "../commands/interactive.ts";
 
-const FULL_SCREEN_PROGRAMS = new Set(["vi", "vim", "nano", "emacs", "sudoedit", "top", "htop"]);
-const PROGRAMS_WITH_EDIT = new Set(["kubectl", "oc", "talosctl", "systemctl"]);
 const ETCDCTL_FORMATS = new Set(["table", "json", "fields", "simple"]);
 
 export function* checkTerminal(call: ProgramCall, { hasAnswers }: Surroundings): Hits {
@@ -77,31 +76,4 @@ function hasWatchFlag(args: Words): boolean {
 
 function isFollowFlag(word: string): boolean {
   return word === "--follow" || /^-[a-z]*[fF][a-z]*$/.test(word);
-}
-
-/** Whether the call opens an editor, or another program that fills the screen. */
-export function isInteractive(call: ProgramCall): boolean {
-  const program = programOf(call);
-  if (program === "top" && call.words.some((word) => word.startsWith("-b"))) return false;
-
-  if (PROGRAMS_WITH_EDIT.has(program)) {
-    // With `EDITOR=tee`, a program does the editing.
-    return hasSubcommand(call.words, "edit") && !call.text.includes("EDITOR=") && !hasInput(call);
-  }
-  return FULL_SCREEN_PROGRAMS.has(program) || /^(?:sudo )?\$EDITOR(?: |$)/.test(call.text);
-}
-
-function isPrompt(call: ProgramCall): boolean {
-  const [program, ...args] = call.words;
-  const hasTimeoutOrDescriptor = args.some((word) => /^-\w*[tu]/.test(word));
-  return program === "read" && !hasInput(call) && !hasTimeoutOrDescriptor;
-}
-
-function hasInput({ node, parents }: ProgramCall): boolean {
-  return [...parents, node].some((part) => {
-    if (part.type === "Pipeline") return part.commands.length > 1;
-
-    const redirects = part.type === "Command" || part.type === "Redirected" ? part.redirects : [];
-    return redirects.some(({ operator }) => operator.startsWith("<"));
-  });
 }

@@ -4,7 +4,7 @@ import { join, posix } from "node:path";
 import { didYouMean, listOf, unique, type Diagnostic } from "../../core/index.ts";
 import { severityOf } from "../check/rule.ts";
 import { isLiteralPath } from "../commands/snapshots.ts";
-import type { RunEnv } from "../plan/values.ts";
+import type { RunEnv } from "../run-env.ts";
 import type { Code } from "./code.ts";
 import { globUserFiles, partsOf } from "./folder.ts";
 import { findInventoryFiles, groupsDefinedTwice, inventoryFileOf } from "./inventory.ts";

@@ -7,9 +7,6 @@ import type { CodeForm } from "../../ledger/index.ts";
 import type { CodeCall } from "./api.ts";
 import { parsePlaybook } from "./playbook-syntax.ts";
 
-/** Where a machine has the code's folder, or the tracked files around it. A backup and its runbook share it. */
-export const DEFAULT_REPOSITORY_PATH = "/root/runbook";
-
 /** The files of the user's repository that the workstation gets. */
 export interface TrackedFiles {
   /** The git work tree or, outside git, the runbook's folder. It has no links. */

@@ -6,7 +6,7 @@ import { writeFiles } from "../../../fixtures/sites/write-files.ts";
 import { folderDisk, type MachineDriver } from "../../sandbox/machine/index.ts";
 import { loadCode, type Code } from "./code.ts";
 import { filesIn, partsOf } from "./folder.ts";
-import { copyFolder } from "./terminal.ts";
+import { copyFolder } from "../execute/code/terminal.ts";
 
 const FILES = {
   "project/restore.sh": ". drillbook/common.sh\n",

@@ -5,7 +5,7 @@ import { shellQuote } from "../../core/index.ts";
 import type { RunbookPart } from "../../ledger/index.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { callsIn } from "../commands/list-calls.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+import { WORKSTATION_ROLE } from "../run-env.ts";
 import { readScript } from "./check-script.ts";
 import type { Code } from "./code.ts";
 import { partsOf } from "./folder.ts";

@@ -7,10 +7,11 @@ import { writeRepository } from "../../../fixtures/sites/run-project.ts";
 import { writeFiles } from "../../../fixtures/sites/write-files.ts";
 import { folderDisk, type MachineDriver } from "../../sandbox/machine/index.ts";
 import { loadSite } from "../../sandbox/site/index.ts";
-import { DEFAULT_REPOSITORY_PATH, loadCode } from "./code.ts";
-import { forgetCopiesChangedSince } from "./copied-files.ts";
-import { prepareWorkstation } from "./site-setup.ts";
-import { copyFolder } from "./terminal.ts";
+import { loadCode } from "./code.ts";
+import { DEFAULT_REPOSITORY_PATH } from "../run-env.ts";
+import { forgetCopiesChangedSince } from "../execute/code/copied-files.ts";
+import { prepareWorkstation } from "../execute/code/site-setup.ts";
+import { copyFolder } from "../execute/code/terminal.ts";
 import { scriptsCalledBy, trackedFilesOf } from "./tracked-files.ts";
 
 const SITE = "hosts: { n1: {} }\n";

@@ -14,7 +14,8 @@ import {
   workTreeOf,
 } from "../../core/index.ts";
 import type { Site } from "../../sandbox/site/index.ts";
-import { DEFAULT_REPOSITORY_PATH, type TrackedFiles } from "./code.ts";
+import type { TrackedFiles } from "./code.ts";
+import { DEFAULT_REPOSITORY_PATH } from "../run-env.ts";
 import { COPY_LIMITS, exceedsLimits, filesIn } from "./folder.ts";
 
 /** A built-in runbook needs nothing from the repository that Drillbook is installed in. */

@@ -7,8 +7,8 @@ import { hiddenSnippetsOf } from "../code/snippets.ts";
 import type { Snippet } from "../commands/snippet.ts";
 import { callsIn } from "../commands/list-calls.ts";
 import { resolvePlan } from "../index.ts";
-import type { RunEnv } from "../plan/values.ts";
-import { complaintsOf } from "./hints.ts";
+import type { RunEnv } from "../run-env.ts";
+import { complaintsOf } from "../code/hints.ts";
 import { listDependencies } from "./list-dependencies.ts";
 
 const ENV: RunEnv = { nodes: ["n1"], members: ["n1"], roles: { preparation: [], recovery: [] } };

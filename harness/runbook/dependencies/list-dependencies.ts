@@ -1,21 +1,25 @@
 /** Lists a runbook's dependencies, and whether each is certainly needed. The survey and `capture` use this list. */
 import { posix } from "node:path";
-import type { RuleContext } from "../check/rule.ts";
 import type { Snippet } from "../commands/snippet.ts";
-import { isInteractive } from "../check/terminal.ts";
-import { DEFAULT_REPOSITORY_PATH } from "../code/code.ts";
+import { isInteractive } from "../commands/interactive.ts";
+import { DEFAULT_REPOSITORY_PATH, expandMachineNames, WORKSTATION_ROLE, type RunEnv } from "../run-env.ts";
 import { wordsOf } from "../commands/calls.ts";
 import { isFailureIgnored, mayFail } from "../commands/failure.ts";
 import { functionsIn, lookedUpBy } from "../commands/flow.ts";
 import { programOf, redirectedFilesOf, type ProgramCall } from "../commands/list-calls.ts";
-import { expandMachineNames, type RunEnv } from "../plan/values.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
 import { hostOfUrl, type Dependency, type LocatedDependency } from "./dependency.ts";
 import { isGuarded } from "./guards.ts";
 import { dependenciesOfCall, type CallDependency } from "./of-call.ts";
 import { mayProvide, setsPath } from "./providers.ts";
 
-type DependencyContext = Pick<RuleContext, "env" | "hosts" | "snippet" | "snippets">;
+interface DependencyContext {
+  readonly env: RunEnv;
+  /** Further names and addresses, each with its machine. */
+  readonly hosts: Readonly<Record<string, string>>;
+  readonly snippet: Snippet;
+  /** The earlier snippets, and this one. They may provide what the machines lack. */
+  readonly snippets: readonly Snippet[];
+}
 
 /**
  * Lists a dependency once for each machine or role that needs it.
@@ -24,7 +28,7 @@ type DependencyContext = Pick<RuleContext, "env" | "hosts" | "snippet" | "snippe
 export function listDependencies(
   allSnippets: readonly Snippet[],
   env: RunEnv,
-  hosts: RuleContext["hosts"],
+  hosts: DependencyContext["hosts"],
 ): readonly LocatedDependency[] {
   const dependencies = allSnippets.flatMap((snippet, index) => {
     const context = { env, hosts, snippet, snippets: allSnippets.slice(0, index + 1) };

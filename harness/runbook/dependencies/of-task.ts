@@ -4,7 +4,7 @@ import type { ExecutedCommand } from "./dependency.ts";
 import { PACKAGE_MANAGER_BY_MODULE } from "./packages.ts";
 import { NOT_FOUND_EXIT_CODE } from "./suspects.ts";
 
-/** What code/drillbook.py reports about a task that has failed. Ansible has filled in the templates. */
+/** What execute/code/drillbook.py reports about a task that has failed. Ansible has filled in the templates. */
 export interface FailedTask {
   readonly module: string;
   readonly args: Readonly<Record<string, unknown>>;

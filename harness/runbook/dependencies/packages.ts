@@ -5,7 +5,7 @@ import { hasSubcommand } from "../commands/calls.ts";
 import { programOf, type ProgramCall } from "../commands/list-calls.ts";
 import type { Dependency } from "./dependency.ts";
 
-/** The stubs that replace each package manager. code/package_stubs.py lets them replace Ansible's modules, too. */
+/** The stubs that replace each package manager. execute/code/package_stubs.py lets them replace Ansible's modules, too. */
 const PROGRAMS_BY_PACKAGE_MANAGER: Readonly<Record<string, readonly string[]>> = {
   apt: ["apt", "apt-get"],
   dnf: ["dnf", "yum"],

@@ -4,7 +4,7 @@ import { unique } from "../../core/index.ts";
 import type { SiteEntry } from "../../ledger/index.ts";
 import { SYSTEM_PATH } from "../../sandbox/machine/index.ts";
 import { isPackageName, parseStub, stubProblem, type Site } from "../../sandbox/site/index.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+import { WORKSTATION_ROLE } from "../run-env.ts";
 import { isPath, UNKNOWN_PORT, type LocatedDependency } from "./dependency.ts";
 
 /** A dependency that the survey has not found, at the first line that needs it. */

@@ -2,8 +2,8 @@
 import { basename, posix } from "node:path";
 import { hostNameOf, runSecrets } from "../../core/index.ts";
 import { hasSucceeded, type Recorder, type RunbookPart, type StepEntry } from "../../ledger/index.ts";
-import type { OpenCode } from "../code/runner.ts";
-import { StepLog } from "../code/step-log.ts";
+import type { OpenCode } from "./code/runner.ts";
+import { StepLog } from "./code/step-log.ts";
 import {
   attemptSuffix,
   type NamedMachine,
@@ -17,14 +17,9 @@ import { atOnce, cancelIfWaitingAfterStop, inTurn, type AwaitWaiting, type Lane 
 import { expandVariables, MachineShells, variablesOf, type MachineShell } from "./machine-shells.ts";
 import { Reboots } from "./reboots.ts";
 import { withRetries } from "./retry.ts";
-import {
-  runsInVariant,
-  stepsOf,
-  UNSET_VARIABLE_MARKER,
-  WORKSTATION_ROLE,
-  type Runbook,
-  type RunbookStep,
-} from "../runbook.ts";
+import { stepsOf, type Runbook } from "./runbook.ts";
+import { runsInVariant, UNSET_VARIABLE_MARKER, type RunbookStep } from "../plan/runbook-step.ts";
+import { WORKSTATION_ROLE } from "../run-env.ts";
 import { runWithSavedOutputs } from "./saved-outputs.ts";
 import { saveShellState } from "./shell-state.ts";
 import { awaitLastStderr } from "./stderr-pipe.ts";

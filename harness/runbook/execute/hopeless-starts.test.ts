@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
 import { runbookOf } from "../../../fixtures/in-memory/runbook.ts";
-import type { RunbookStep } from "../runbook.ts";
+import type { RunbookStep } from "../plan/runbook-step.ts";
 import { HopelessStarts } from "./hopeless-starts.ts";
 
 const START = "systemctl start etcd";

@@ -1,6 +1,6 @@
 /** Cancels a block whose start commands can never finish, instead of letting them run into their timeout. */
 import { sleepUnlessAborted, type Clock } from "../../core/index.ts";
-import type { RunbookStep } from "../runbook.ts";
+import type { RunbookStep } from "../plan/runbook-step.ts";
 import type { Lane } from "./machine-order.ts";
 
 const POLL_EVERY_MS = 250;

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import type { RunbookStep } from "../runbook.ts";
+import type { RunbookStep } from "../plan/runbook-step.ts";
 import { inTurn } from "./machine-order.ts";
 
 /** Executes a block on each machine. A `start` returns once `quorum` machines have begun one. */

@@ -1,7 +1,7 @@
 /** The orders in which a block or a script for several machines can run. */
 import { addAbortListener } from "node:events";
 import { settleAllOrThrow } from "../../sandbox/store/index.ts";
-import type { RunbookStep } from "../runbook.ts";
+import type { RunbookStep } from "../plan/runbook-step.ts";
 
 /** The steps of one machine. */
 export type Lane<Step = RunbookStep> = readonly Step[];

@@ -1,7 +1,9 @@
 /** The shells in which a Markdown runbook's steps run. */
 import { runSecrets } from "../../core/index.ts";
 import { ownToolsVariables, UNSET_LIST_VARIABLE, type ShellSession } from "../../sandbox/machine/index.ts";
-import { WORKSTATION_ROLE, type Runbook, type RunbookStep } from "../runbook.ts";
+import type { Runbook } from "./runbook.ts";
+import type { RunbookStep } from "../plan/runbook-step.ts";
+import { WORKSTATION_ROLE } from "../run-env.ts";
 import { BackgroundJobs } from "./background-jobs.ts";
 import type { NamedMachine, PartOptions, Target } from "./execute-options.ts";
 import type { RebootCount } from "./reboots.ts";

@@ -1,7 +1,7 @@
 /** Retries a check, as an operator would while waiting for the cluster. */
 import type { RunContext } from "../../core/index.ts";
 import type { BlockResult } from "../../sandbox/machine/index.ts";
-import type { RunbookStep } from "../runbook.ts";
+import type { RunbookStep } from "../plan/runbook-step.ts";
 
 const PAUSE_MS = 1000;
 /** With these codes, the shell says that it cannot run the program. Waiting does not help. */

@@ -3,7 +3,7 @@ import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
 import { redact } from "../../core/index.ts";
 import type { ShellSession } from "../../sandbox/machine/index.ts";
 import type { SavedValue } from "../plan/plan-file.ts";
-import type { RunbookStep } from "../runbook.ts";
+import type { RunbookStep } from "../plan/runbook-step.ts";
 import { runWithSavedOutputs } from "./saved-outputs.ts";
 
 const savingStep = (values: readonly SavedValue[] = [{ name: "TOKEN" }], isPerMachine = false): RunbookStep =>

@@ -2,7 +2,7 @@
 import { runSecrets, type RunContext } from "../../core/index.ts";
 import type { BlockResult, ShellSession } from "../../sandbox/machine/index.ts";
 import { findMatches } from "../plan/output-pattern.ts";
-import type { RunbookStep } from "../runbook.ts";
+import type { RunbookStep } from "../plan/runbook-step.ts";
 import { MAX_OUTPUT_BYTES } from "./step-output.ts";
 
 type Limits = Parameters<ShellSession["run"]>[1];

@@ -9,10 +9,9 @@ import { isGivenSnapshot, isLeftToRun } from "./check-snapshots.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
 import { UNANSWERED, type RunbookSource } from "./plan-file.ts";
 import { REPLACE_COMMAND, type Question } from "./question.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+import { WORKSTATION_ROLE, type RunEnv } from "../run-env.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { planScriptOf } from "./step-script.ts";
-import type { RunEnv } from "./values.ts";
 import { isTrackedFile } from "./working-directory.ts";
 
 type Answer = Pick<Question, "fix" | "topic">;

@@ -5,7 +5,7 @@ import { looksLikeHost } from "../markdown/hosts.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { ask, type Question } from "./question.ts";
-import type { RunEnv } from "./values.ts";
+import type { RunEnv } from "../run-env.ts";
 
 const API_ENDPOINT = /^(?:https:\/\/)?([\w.-]+):6443(?:\/|$)/;
 const LOCAL_HOST = /^(?:0\.0\.0\.0$|kubernetes\.default\b)/;

@@ -7,7 +7,8 @@ import { ELLIPSIS } from "../commands/word.ts";
 import { sshTargetsOf } from "../markdown/hosts.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
 import { ask, type Question } from "./question.ts";
-import { OWN_VARIABLE, runsOnSeveral, variablesReadBy, type RunEnv } from "./values.ts";
+import { OWN_VARIABLE, runsOnSeveral, variablesReadBy } from "./values.ts";
+import type { RunEnv } from "../run-env.ts";
 
 /** With `on: each member`, `ssh etcd-1` and then `systemctl stop etcd` stops one member three times. */
 export function* checkLogin(inContext: CommandInContext, env: RunEnv | null): Iterable<Question> {

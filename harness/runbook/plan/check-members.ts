@@ -3,7 +3,7 @@ import { hasSubcommand } from "../commands/calls.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
 import { wholeWord } from "./plan.ts";
 import { ask, type Question } from "./question.ts";
-import type { RunEnv } from "./values.ts";
+import type { RunEnv } from "../run-env.ts";
 
 const SUBCOMMANDS_WITH_ID = ["member remove", "member update", "member promote", "move-leader"];
 

@@ -13,7 +13,8 @@ import { ask, type QuestionLocation, type Question } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { sourcedFilesOf } from "./sourced-files.ts";
 import { ETCDCTL_VARIABLES, etcdctlFlagOf } from "./steps.ts";
-import { findUnsetVariables, isListed, isSetByShell, OWN_VARIABLE, hiddenValueNames, type RunEnv } from "./values.ts";
+import { findUnsetVariables, isListed, isSetByShell, OWN_VARIABLE, hiddenValueNames } from "./values.ts";
+import type { RunEnv } from "../run-env.ts";
 
 const DEFAULT_ENDPOINT = "127.0.0.1:2379";
 

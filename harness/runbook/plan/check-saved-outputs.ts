@@ -1,20 +1,13 @@
 /** Checks that each `saveOutput` can give its values, and that commands use them only afterwards and only as data. */
 import { callsIn, programOf } from "../commands/list-calls.ts";
 import { shellsAfter } from "../commands/shells.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+import { expandMachineNames, WORKSTATION_ROLE, type RunEnv } from "../run-env.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
 import { savedValuesOf } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { ask, locationIn, type Question } from "./question.ts";
 import { readsExitCode } from "./steps.ts";
-import {
-  expandMachineNames,
-  isSetByDrill,
-  isSetByShell,
-  runsOnSeveral,
-  hiddenValuesIn,
-  type RunEnv,
-} from "./values.ts";
+import { isSetByDrill, isSetByShell, runsOnSeveral, hiddenValuesIn } from "./values.ts";
 
 /** Lists the mistakes in how one command saves its output, or uses that of another. */
 export function* checkSavedOutputs(inContext: CommandInContext, env: RunEnv | null): Iterable<Question> {

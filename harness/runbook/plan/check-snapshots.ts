@@ -13,7 +13,7 @@ import { runsScript } from "../commands/traits.ts";
 import type { CommandInContext } from "./check-planned-command.ts";
 import { ask, type Question } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
-import { expandMachineNames, type RunEnv } from "./values.ts";
+import { expandMachineNames, type RunEnv } from "../run-env.ts";
 
 const COPIERS = ["cp", "mv", "ln", "scp", "rsync", "install", "curl", "wget", "dd", "cat", "tee"];
 

@@ -1,10 +1,10 @@
 /** Lists the user's host names for the ledger, so that the verdict can use them. */
 import type { MappedHost } from "../../ledger/index.ts";
 import { isAddress } from "../markdown/hosts.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+import { WORKSTATION_ROLE, type RunEnv } from "../run-env.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import { machineMapOf } from "./plan.ts";
-import { isHost, type RunEnv } from "./values.ts";
+import { isHost } from "./values.ts";
 
 /** The keys under `machines` that are host names, and not descriptions such as `first`. */
 export function hostsOfPlan(source: RunbookSource, env: RunEnv): readonly MappedHost[] {

@@ -4,7 +4,7 @@ import { shellsAfter } from "../commands/shells.ts";
 import type { Command } from "../commands/split.ts";
 import { isAddress } from "../markdown/hosts.ts";
 import { excerpt, hasQuote, headingOf, isSampleOutput, sentencesOf, type Block } from "../markdown/blocks.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+import { WORKSTATION_ROLE } from "../run-env.ts";
 import { checkOrder } from "./check-order.ts";
 import { locateEntries, quoteIn, type LocatedEntry, type PlacedEntry } from "./locate-entries.ts";
 import { UNANSWERED, type Entry, type PlanFile, type PlanPath, type RunbookSource } from "./plan-file.ts";

@@ -26,9 +26,9 @@ import {
   type Question,
 } from "./question.ts";
 import type { PlannedCommand } from "./planned-command.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+import { expandMachineNames, machineNames, WORKSTATION_ROLE, type RunEnv } from "../run-env.ts";
 import { conditionOf, isInVariant } from "./steps.ts";
-import { expandMachineNames, machineNames, withSiteVariables, withValues, type RunEnv } from "./values.ts";
+import { withSiteVariables, withValues } from "./values.ts";
 import { checkWorkingDirectory } from "./working-directory.ts";
 
 /**

@@ -3,7 +3,8 @@ import { memoize } from "../../core/index.ts";
 import { wordsOf, type Words } from "../commands/calls.ts";
 import { syntaxNodes } from "../commands/split.ts";
 import type { PlannedCommand } from "./planned-command.ts";
-import { mayShareShell, type RunEnv } from "./values.ts";
+import { mayShareShell } from "./values.ts";
+import type { RunEnv } from "../run-env.ts";
 
 export interface SourcedFiles {
   /** Whether the shell has sourced any file. Even a file of the site may have changed by then. */

@@ -6,7 +6,7 @@ import { HAS_VARIABLES_MARK, RESET_ETCDCTL, UNSET_LIST_VARIABLE } from "../../sa
 import { isLogout, shellsAfter } from "../commands/shells.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
-import { UNSET_VARIABLE_MARKER, type RunbookStep } from "../runbook.ts";
+import { UNSET_VARIABLE_MARKER, type RunbookStep } from "./runbook-step.ts";
 
 const SHELL_FUNCTIONS_FILE = new URL("type-in-shell.sh", import.meta.url);
 const PRINT_OUTPUT_FILE = new URL("print-saved-output.sh", import.meta.url);

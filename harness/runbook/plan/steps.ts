@@ -1,26 +1,17 @@
 /** Turns a plan into steps, one for each command on each machine that runs it. */
-import { hash } from "node:crypto";
 import { posix } from "node:path";
 import { millisecondsOf, unique } from "../../core/index.ts";
-import type { ReorderedEntry, StepCondition } from "../../ledger/index.ts";
+import type { StepCondition } from "../../ledger/index.ts";
 import { variablePrefix } from "../../sandbox/store/index.ts";
-import { hostsOfPlan } from "./mapped-hosts.ts";
 import { mayFailEditFor } from "./may-fail.ts";
 import { savedValuesOf, type Entry, type RunbookSource } from "./plan-file.ts";
 import type { Plan } from "./plan.ts";
 import { unitStartedBy } from "../commands/traits.ts";
 import type { PlannedCommand } from "./planned-command.ts";
-import { runsInVariant, WORKSTATION_ROLE, type Runbook, type RunbookStep } from "../runbook.ts";
+import { runsInVariant, type RunbookStep } from "./runbook-step.ts";
+import { expandMachineNames, WORKSTATION_ROLE, type RunEnv } from "../run-env.ts";
 import { loginsOf, printOutputScriptOf, scriptOf } from "./step-script.ts";
-import {
-  expandMachineNames,
-  isListed,
-  hiddenValuesIn,
-  runsOnSeveral,
-  withSiteVariables,
-  type RunEnv,
-} from "./values.ts";
-import { writtenCommandsOf, type WrittenCommand } from "./written-commands.ts";
+import { hiddenValuesIn, runsOnSeveral } from "./values.ts";
 
 /** What a drill's machines set for etcdctl, and a real shell lacks. */
 export const ETCDCTL_VARIABLES: readonly string[] = [
@@ -52,66 +43,8 @@ export function takesBackup({ entry, how }: PlannedCommand): boolean {
   return how !== "skipped" && (entry.backup === true || entry.snapshot !== undefined);
 }
 
-/**
- * Converts a plan without open questions into a runbook that can be executed.
- * @param timeoutMs the timeout of a step whose entry has none.
- */
-export function runbookFromPlan(source: RunbookSource, plan: Plan, env: RunEnv, timeoutMs: number): Runbook {
-  const { file, planFile, scripts, text } = source;
-  const { reviewed: _reviewed, ...decisions } = source.plan;
-  const commands = writtenCommandsOf(plan.plannedCommands.filter((planned) => isInVariant(planned, env)));
-
-  return {
-    file,
-    text,
-    sha256: hash("sha256", text),
-    steps: stepsFromCommands(withIndexes(plan.plannedCommands, commands), source, env, timeoutMs),
-    hosts: hostsOfPlan(source, env),
-    decisions,
-    unset: ETCDCTL_VARIABLES.filter((name) => !isListed(name, withSiteVariables(source, env))),
-    changes: promisedChanges(source),
-    plan: {
-      file: planFile,
-      sha256: hash("sha256", JSON.stringify([decisions, scripts])),
-      commands: commands.map(({ how, line }) => ({ line, how })),
-      exceptions: plan.plannedCommands.flatMap(({ command, how, line, quote = "", written }) =>
-        how === "as written" || written === undefined ? [] : [{ line, how, quote, answer: command }],
-      ),
-      reordered: reorderedEntriesOf(plan.plannedCommands.filter((planned) => isInVariant(planned, env))),
-      skippedSections: Object.keys(source.plan.skip ?? {}),
-      unreviewed: plan.unreviewed.map(({ line }) => line),
-    },
-  };
-}
-
-function reorderedEntriesOf(plannedCommands: readonly PlannedCommand[]): ReorderedEntry[] {
-  const running = plannedCommands.filter(({ how }) => how !== "skipped");
-  const firstCommands = running.filter((planned, index) => !isSameBlock(planned, running[index - 1]));
-
-  return firstCommands.flatMap(({ entry: { reason }, line }) => (reason === undefined ? [] : { line, reason }));
-}
-
-function withIndexes(
-  plannedCommands: readonly PlannedCommand[],
-  commands: readonly WrittenCommand[],
-): readonly PlannedCommand[] {
-  return plannedCommands.map((planned) => ({
-    ...planned,
-    commandIndexes: commands.flatMap((command, index) => (command.planned.includes(planned) ? index : [])),
-  }));
-}
-
-/** The settings that may differ after the recovery. */
-function promisedChanges({ plan }: RunbookSource): string[] {
-  const { names, quota, settings = [] } = plan.promises ?? {};
-
-  const changes = settings.map((flag) => flag.replace(/^--/, ""));
-  if (names !== undefined) changes.push("name");
-  if (quota !== undefined) changes.push("quota-backend-bytes");
-  return changes;
-}
-
-function stepsFromCommands(
+/** @param timeoutMs the timeout of a step whose entry has none. */
+export function stepsFromCommands(
   plannedCommands: readonly PlannedCommand[],
   source: RunbookSource,
   env: RunEnv,
@@ -204,7 +137,7 @@ function runTogether(a: PlannedCommand, b: PlannedCommand): boolean {
   return isSameBlock(a, b) && a.on === b.on && a.entry.parallel === b.entry.parallel;
 }
 
-function isSameBlock(a: PlannedCommand, b: PlannedCommand | undefined): boolean {
+export function isSameBlock(a: PlannedCommand, b: PlannedCommand | undefined): boolean {
   return a.path.join() === b?.path.join();
 }
 

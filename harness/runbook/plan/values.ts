@@ -1,9 +1,7 @@
 /** Puts a plan's values into its commands. */
-import { LOAD_BALANCER_VARIABLE, type Member, type Inventory } from "../../sandbox/cluster/index.ts";
+import { LOAD_BALANCER_VARIABLE } from "../../sandbox/cluster/index.ts";
 import { listOf, memoize, unique } from "../../core/index.ts";
-import type { Choices, Variant, RunbookPart } from "../../ledger/index.ts";
 import { ROLE_VARIABLE, variablePrefix } from "../../sandbox/store/index.ts";
-import type { Snippet } from "../commands/snippet.ts";
 import { shellsAfter, withoutTerminalFlag } from "../commands/shells.ts";
 import { PLACEHOLDER, syntaxNodes } from "../commands/split.ts";
 import { hostsOf, isAddress, looksLikeHost } from "../markdown/hosts.ts";
@@ -13,82 +11,15 @@ import { savedValuesOf, UNANSWERED, type RunbookSource } from "./plan-file.ts";
 import { machineMapOf, wholeWord } from "./plan.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { pageOf } from "./skipped-text.ts";
-import { WORKSTATION_ROLE } from "../runbook.ts";
+import { expandMachineNames, WORKSTATION_ROLE, type RunEnv } from "../run-env.ts";
 
 /** Under `machines`: the load balancer in front of kind's control planes. It has an address, but runs no steps. */
 export const LOAD_BALANCER = "load balancer";
-
-/** A drill's inventory: its machines, their names, and the files and programs on them. */
-export interface RunEnv {
-  readonly nodes: readonly string[];
-  readonly members: readonly string[];
-  /** Those of `nodes` that are Kubernetes' workers. */
-  readonly workers?: readonly string[] | undefined;
-  readonly roles: Readonly<Record<RunbookPart, readonly string[]>>;
-  /** Whether the Kubernetes API is behind a load balancer. Default: false. */
-  readonly hasLoadBalancer?: boolean | undefined;
-  /** Whether the members use TLS. Default: they do. */
-  readonly member?: Pick<Member, "tls"> | undefined;
-  /** The names of the variables that the site gives to all shells. */
-  readonly siteVariables?: readonly string[] | undefined;
-  /** Whether the runbook may call addresses that no machine has. */
-  readonly allowOutside?: boolean | undefined;
-  /** The machines' addresses by name, if the platform chooses them. */
-  readonly addresses?: Readonly<Record<string, string>> | undefined;
-  /** The site's addresses that the machines do not have, each with the name of its machine. */
-  readonly replacedAddresses?: Readonly<Record<string, string>> | undefined;
-  /** The choices that the drill leaves to the operator. */
-  readonly choices?: Choices | undefined;
-  readonly variant?: Variant | undefined;
-  /** The paths of the cluster's files on a plain machine. If omitted, etcdctl's variables are not checked. */
-  readonly files?: readonly string[] | undefined;
-  /** The nodes that the fault hits, if the drill names them. */
-  readonly faultTargets?: readonly string[] | undefined;
-  /** Whether the fault leaves no member with usable data. */
-  readonly isAllDataDestroyed?: boolean;
-  /** Whether the drill takes a backup by itself, and not through the runbook's plan. */
-  readonly hasBackup?: boolean;
-  /** The commands of that backup. They may provide what the runbook needs. */
-  readonly backupSnippets?: readonly Snippet[] | undefined;
-  /** The files of the user's repository that the workstation has, relative to its working directory. */
-  readonly trackedPaths?: readonly string[] | undefined;
-  /** Where the workstation has those files. */
-  readonly repositoryPath?: string | undefined;
-  /** What the platform and its site say about the machines. */
-  readonly inventory?: Inventory | undefined;
-}
-
-/** Expands `survivor`, `n1, n2` or `each replacement` to roles and nodes. Unknown names pass through. */
-export function expandMachineNames(target: string, { members, roles, workers = [] }: RunEnv): readonly string[] {
-  return target.split(/,\s*/).flatMap((word) => {
-    const group = /^each (.+)/.exec(word)?.[1];
-    if (group === "member" || group === "server") return members;
-    if (group === "node") return [...members, ...workers];
-    if (group === "worker" && workers.length > 0) return workers;
-    const groupRoles = roles.recovery.filter((role) => role.replace(/-\d+$/, "") === group);
-    return groupRoles.length > 0 ? groupRoles : [word];
-  });
-}
 
 /** Whether the command runs on more than one machine. */
 export function runsOnSeveral({ on }: PlannedCommand, env: RunEnv | null): boolean {
   if (on === null) return false;
   return env === null ? /each |,/.test(on) : expandMachineNames(on, env).length > 1;
-}
-
-/** Lists the machine names that a step can run on. */
-export function machineNames({ nodes, roles, workers = [] }: RunEnv, part: RunbookPart): readonly string[] {
-  const groups = roles[part].flatMap((role) => (role.endsWith("-1") ? [`each ${role.slice(0, -2)}`] : []));
-  return [
-    ...new Set([
-      WORKSTATION_ROLE,
-      ...roles[part],
-      ...groups,
-      "each member",
-      ...(workers.length > 0 ? ["each worker", "each node"] : []),
-      ...nodes,
-    ]),
-  ];
 }
 
 /** The variables that describe the machine at hand. */

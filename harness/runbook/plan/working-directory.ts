@@ -1,11 +1,10 @@
 /** The directory of the user's repository in which a plan starts the workstation's shell. */
 import { posix } from "node:path";
 import { unique } from "../../core/index.ts";
-import { DEFAULT_REPOSITORY_PATH } from "../code/code.ts";
+import { DEFAULT_REPOSITORY_PATH, type RunEnv } from "../run-env.ts";
 import type { RunbookSource } from "./plan-file.ts";
 import type { PlannedCommand } from "./planned-command.ts";
 import { ask, locationIn, type Question } from "./question.ts";
-import type { RunEnv } from "./values.ts";
 
 /** The absolute path at which the workstation's shell starts. Undefined if the workstation has no repository. */
 export function workstationFolderOf({ plan }: RunbookSource, { repositoryPath }: RunEnv): string | undefined {

@@ -6,7 +6,7 @@ import { hostsOf } from "../markdown/hosts.ts";
 import type { RunbookSource } from "../plan/plan-file.ts";
 import { wholeWord } from "../plan/plan.ts";
 import { pageOf } from "../plan/skipped-text.ts";
-import type { RunEnv } from "../plan/values.ts";
+import type { RunEnv } from "../run-env.ts";
 
 /** A number such as a revision. It is no port, and no part of an address, a date or a path. */
 const LONG_NUMBER = /(?<![\w.:/-])\d{4,}(?![\w.:/-])/g;

@@ -3,7 +3,7 @@ import { LOAD_BALANCER_VARIABLE } from "../../sandbox/cluster/index.ts";
 import { variablePrefix } from "../../sandbox/store/index.ts";
 import { unique } from "../../core/index.ts";
 import { UNANSWERED } from "../plan/plan-file.ts";
-import { machineNames, type RunEnv } from "../plan/values.ts";
+import { machineNames, type RunEnv } from "../run-env.ts";
 
 const INTRODUCTION = `This plan says how Drillbook follows your runbook. Replace each "${UNANSWERED}" with what a reader would do.`;
 

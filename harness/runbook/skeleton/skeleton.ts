@@ -9,7 +9,7 @@ import { unskippedBlocks } from "../plan/skipped-text.ts";
 import { quoteSearchIn } from "../plan/quote-index.ts";
 import type { Question } from "../plan/question.ts";
 import { resolvePlan } from "../plan/resolve.ts";
-import type { RunEnv } from "../plan/values.ts";
+import type { RunEnv } from "../run-env.ts";
 import { append, formatPlan, insert, parsePlanDocument, setNew, toComment } from "./document.ts";
 import { likelyExamplesIn, unknownHostsIn } from "./examples.ts";
 import { openingCommentFor } from "./opening-comment.ts";

@@ -22,11 +22,11 @@ import { filesOfDrill } from "../load/drill-inputs.ts";
 import { loadScenario, runbookFileOf } from "../load/load-scenario.ts";
 import { summarizeDrill } from "../load/summarize-scenario.ts";
 import { describeVariant } from "./describe-variant.ts";
-import { digestOfFile, projectFilesIn } from "./digests.ts";
+import { digestOfFile, projectFilesIn } from "../load/digests.ts";
 import { Flattener } from "./flatten.ts";
 import type { DrillInputs, LoadedDrill, LoadReply, LoadRequest } from "./inputs.ts";
-import { filesOfInstallers } from "./installer-files.ts";
-import { findMentionedFiles, textOf, type MentioningText } from "./mentioned-files.ts";
+import { filesOfInstallers } from "../load/installer-files.ts";
+import { findMentionedFiles, textOf, type MentioningText } from "../load/mentioned-files.ts";
 import { recordImports, type Imports } from "./record-imports.ts";
 import { recordedReads, recordReads } from "./record-reads.ts";
 

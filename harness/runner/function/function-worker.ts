@@ -1,4 +1,4 @@
-/** The process in which a runbook's function runs, so that it cannot hold up the recorder (runbook/code/function.ts). */
+/** The process in which a runbook's function runs, so that it cannot hold up the recorder (runbook/execute/code/function.ts). */
 import { setTimeout as delay } from "node:timers/promises";
 import { execa } from "execa";
 import { commandLineOn } from "../../sandbox/cluster/index.ts";

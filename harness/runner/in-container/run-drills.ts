@@ -4,7 +4,7 @@ import { unique } from "../../core/index.ts";
 import { scenarioOf, type CatalogueEntry } from "../load/catalogue.ts";
 import { Events } from "../events.ts";
 import { readScenarios, type DrillSummary } from "../load/read-scenarios.ts";
-import type { RunOptions } from "../request.ts";
+import type { RunOptions } from "../options.ts";
 import type { SuiteRun } from "../suite/run-suite.ts";
 import { chooseExecutionMode, type Needs } from "./execution-mode.ts";
 import { imageMode } from "./consent.ts";

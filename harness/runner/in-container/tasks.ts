@@ -7,7 +7,7 @@ import type { Cleanup } from "../clean.ts";
 import type { CompareRequest, RunbookComparison } from "../series/compare.ts";
 import { Events } from "../events.ts";
 import { rejectOnAbort } from "../interrupts.ts";
-import type { RunOptions } from "../request.ts";
+import type { RunOptions } from "../options.ts";
 import type { RtoResult } from "../results/stored-rto.ts";
 import type { RtoOptions, SizesResult } from "../series/rto.ts";
 import type { SuiteRun } from "../suite/run-suite.ts";

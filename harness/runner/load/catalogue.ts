@@ -3,17 +3,7 @@ import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
-import {
-  badInput,
-  CONFIG_FILE,
-  DrillError,
-  isInside,
-  messageOf,
-  parseInput,
-  readTextFile,
-  tryOr,
-} from "../../core/index.ts";
-import { namesIn } from "../results/run-folder.ts";
+import { badInput, CONFIG_FILE, DrillError, isInside, messageOf, namesIn, parseInput, readTextFile, tryOr } from "../../core/index.ts";
 
 /** A drill's name and location. */
 export interface CatalogueEntry {

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { badInput } from "../../core/index.ts";
 import { availableDrills, type CatalogueEntry } from "./catalogue.ts";
 import { readScenarios } from "./read-scenarios.ts";
-import type { RunOptions } from "../request.ts";
+import type { RunOptions } from "../options.ts";
 import { selectDrills } from "./select-drills.ts";
 
 /** @throws DrillError `usage`. */

@@ -1,4 +1,4 @@
-import type { RunOptions } from "../request.ts";
+import type { RunOptions } from "../options.ts";
 import { needsDocker } from "./needs.ts";
 import type { DrillSummary } from "./read-scenarios.ts";
 

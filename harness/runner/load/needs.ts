@@ -3,7 +3,7 @@ import { requiredCapabilities } from "../../sandbox/cluster/index.ts";
 import { DrillError, unique } from "../../core/index.ts";
 import type { Drill } from "../../drill/phases/index.ts";
 import { DOCKER_ONLY, type AbsentCapability, type Capability } from "../../sandbox/machine/index.ts";
-import { NeedsContainersError } from "../supervisor/skipped-run.ts";
+import { NeedsContainersError } from "./needs-containers-error.ts";
 
 type NeedyDrill = Pick<Drill, "allowOutside" | "fault" | "needs" | "platform">;
 

@@ -1,7 +1,7 @@
 /** `history`: appends new runs to the history and says whether the project is ready. */
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
-import { badInput, messageOf, PROGRAM } from "../../core/index.ts";
+import { badInput, messageOf, namesIn, PROGRAM } from "../../core/index.ts";
 import {
   answerOf,
   DEFAULT_MAX_AGE_MS,
@@ -16,17 +16,7 @@ import { listProjectScenarios } from "../affected/select.ts";
 import { historyDir } from "../load/catalogue.ts";
 import { readScenarios } from "../load/read-scenarios.ts";
 import { judgeStoredRun } from "./stored-run.ts";
-import {
-  ALLURE_PAGE,
-  LEDGER_FILE,
-  listRunFolders,
-  namesIn,
-  RECORD_FILE,
-  REPORT_FILE,
-  RESULT_FILE,
-  suiteTimestamp,
-  writeAtomically,
-} from "./run-folder.ts";
+import { ALLURE_PAGE, LEDGER_FILE, listRunFolders, RECORD_FILE, REPORT_FILE, RESULT_FILE, suiteTimestamp, writeAtomically } from "./run-folder.ts";
 import { recordOf } from "./record.ts";
 import { readJsonOrNull } from "./past-runs.ts";
 import { listUnstartedRuns } from "./unstarted-runs.ts";

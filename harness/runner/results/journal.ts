@@ -2,10 +2,10 @@
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { z } from "zod";
-import { badInput, tryOr } from "../../core/index.ts";
+import { badInput, namesIn, tryOr } from "../../core/index.ts";
 import { findDifferentOrigin, SHARD_ORIGIN, UNCHECKED_COMMIT, type ShardOrigin } from "../../analysis/judge/index.ts";
-import type { RunOptions } from "../request.ts";
-import { isRunId, namesIn, suiteTimestamp, writeAtomically } from "./run-folder.ts";
+import type { RunOptions } from "../options.ts";
+import { isRunId, suiteTimestamp, writeAtomically } from "./run-folder.ts";
 import { ONE_NIGHT_MS, requireEmptyFolder } from "./shard.ts";
 
 const JOURNAL_FILE = "journal.json";

@@ -1,7 +1,7 @@
 /** `merge`: combines the shards of one command into one verdict. */
 import { existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { badInput, DrillError, messageOf, type Outcome } from "../../core/index.ts";
+import { badInput, DrillError, messageOf, namesIn, type Outcome } from "../../core/index.ts";
 import {
   judgeSuite,
   unstartedRun,
@@ -12,7 +12,7 @@ import {
 import { isInShard } from "../../ledger/index.ts";
 import { pastRuns } from "./past-runs.ts";
 import type { Summary } from "../reporter.ts";
-import { isRunId, namesIn, newSuiteId, RECORD_FILE, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
+import { isRunId, newSuiteId, RECORD_FILE, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
 import { recordOf } from "./record.ts";
 import { copyRuns, ONE_NIGHT_MS, requireSameOrigin } from "./shard.ts";
 import { assertLedgerUnchanged, hasLedger, judgeStoredRun, writeRunFiles } from "./stored-run.ts";

@@ -1,10 +1,10 @@
 /** Reads earlier runs from their folders. Ignores unreadable runs; `drillbook report` says what is wrong. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { tryOr } from "../../core/index.ts";
+import { namesIn, tryOr } from "../../core/index.ts";
 import type { ObservedRecovery } from "../../drill/phases/index.ts";
 import type { RunRecord } from "../../analysis/judge/index.ts";
-import { isRunId, namesIn, RECORD_FILE, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
+import { isRunId, RECORD_FILE, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
 
 type PastRun = RunRecord & { readonly runId: string };
 

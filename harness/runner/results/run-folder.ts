@@ -1,19 +1,8 @@
 /** Run folders: ids, creation, file names and atomic writes. */
 import { randomBytes, randomInt } from "node:crypto";
-import {
-  existsSync,
-  globSync,
-  lstatSync,
-  mkdirSync,
-  readdirSync,
-  renameSync,
-  rmdirSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { globSync, mkdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { DrillError, messageOf, tryOr } from "../../core/index.ts";
+import { DrillError, messageOf, namesIn, tryOr } from "../../core/index.ts";
 
 export const LEDGER_FILE = "ledger.ndjson";
 export const REPORT_FILE = "report.html";
@@ -55,11 +44,6 @@ function removeRunFolder(runDir: string, createdOutDir: string | null): void {
   rmSync(runDir, { recursive: true, force: true });
   // rmdir fails if the folder is not empty, which leaves it in place.
   if (createdOutDir !== null) tryOr(() => rmdirSync(createdOutDir), undefined);
-}
-
-/** Lists the names of a folder's entries. Returns an empty list if `dir` does not exist or is a file. */
-export function namesIn(dir: string): string[] {
-  return existsSync(dir) && statSync(dir).isDirectory() ? readdirSync(dir) : [];
 }
 
 /** `rto --sizes` keeps its runs in a folder of their own, whose name begins like this. */

@@ -2,16 +2,16 @@
 import { hash } from "node:crypto";
 import { cpSync, existsSync, readdirSync, realpathSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { badInput, drillbookVersion, isInside, tryOr } from "../../core/index.ts";
+import { badInput, drillbookVersion, isInside, namesIn, tryOr } from "../../core/index.ts";
 import { findDifferentOrigin, type ShardOrigin } from "../../analysis/judge/index.ts";
-import { digestOfFile, projectFilesIn } from "../affected/digests.ts";
+import { digestOfFile, projectFilesIn } from "../load/digests.ts";
 import { findCase, inputsOf, loadCases } from "../affected/inputs.ts";
 import { gitStateOf } from "../git/changes.ts";
 import { repositoryRootOf } from "../git/repository.ts";
 import { SCENARIOS_DIR } from "../load/catalogue.ts";
 import type { DrillSummary } from "../load/read-scenarios.ts";
-import type { RunOptions } from "../request.ts";
-import { isRunId, makeRunFolder, namesIn, suiteTimestamp } from "./run-folder.ts";
+import type { RunOptions } from "../options.ts";
+import { isRunId, makeRunFolder, suiteTimestamp } from "./run-folder.ts";
 
 /** Less than a day, so that last night's shard cannot stand in for one that never started. */
 export const ONE_NIGHT_MS: number = 18 * 3_600_000;

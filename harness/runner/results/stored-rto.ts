@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { z } from "zod";
-import { badInput, DrillError, pathForDisplay, printableLines, tryOr, unique, type Outcome } from "../../core/index.ts";
+import { badInput, DrillError, namesIn, pathForDisplay, printableLines, tryOr, unique, type Outcome } from "../../core/index.ts";
 import {
   renderRtoPage,
   renderRtoText,
@@ -12,7 +12,7 @@ import {
 } from "../../analysis/rto/index.ts";
 import { SHARD_ORIGIN, UNCHECKED_COMMIT } from "../../analysis/judge/index.ts";
 import { concessionsOf, runReport } from "../../analysis/report/index.ts";
-import { isRunId, makeRunFolder, namesIn, writeAtomically } from "./run-folder.ts";
+import { isRunId, makeRunFolder, writeAtomically } from "./run-folder.ts";
 import { copyRuns, requireSameOrigin } from "./shard.ts";
 import { judgeStoredRun, type JudgedRun } from "./stored-run.ts";
 

@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseSuite, RUN_RECORD, type RunRecord } from "../../analysis/judge/index.ts";
-import { tryOr } from "../../core/index.ts";
-import { isRunId, namesIn, RECORD_FILE, runIdOf, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
+import { namesIn, tryOr } from "../../core/index.ts";
+import { isRunId, RECORD_FILE, runIdOf, SUITE_FILE, suiteTimestamp } from "./run-folder.ts";
 import { hasLedger } from "./stored-run.ts";
 
 /** A run, with a name that is the same wherever the run is found. It has the form of a run id. */

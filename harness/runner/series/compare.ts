@@ -21,7 +21,7 @@ import { repositoryRootOf } from "../git/repository.ts";
 import { MultipleCasesError, scenarioOf, SCENARIOS_DIR } from "../load/catalogue.ts";
 import { membersToTry } from "../load/members-to-try.ts";
 import { readScenarios, type DrillSummary } from "../load/read-scenarios.ts";
-import { SEED_COUNT, type RunOptions } from "../request.ts";
+import { SEED_COUNT, type RunOptions } from "../options.ts";
 import { makeRunFolder, newRunId } from "../results/run-folder.ts";
 import type { JudgedRun } from "../results/stored-run.ts";
 import type { Caller } from "../session.ts";

@@ -4,7 +4,7 @@ import { availableParallelism } from "node:os";
 import { tryOr } from "../../core/index.ts";
 import { DOCKER_ONLY } from "../../sandbox/machine/index.ts";
 import type { DrillSummary } from "../load/read-scenarios.ts";
-import type { RunOptions } from "../request.ts";
+import type { RunOptions } from "../options.ts";
 
 /** What limits the number of drills on a host. */
 export interface HostCapacity {

@@ -15,7 +15,7 @@ import {
 import { entriesOf, type Shard } from "../../ledger/index.ts";
 import { concessionsOf } from "../../analysis/report/index.ts";
 import { timeOneCopy } from "../disks.ts";
-import { SEED_COUNT, type RunOptions } from "../request.ts";
+import { SEED_COUNT, type RunOptions } from "../options.ts";
 import { makeRunFolder, newRunId, SIZES_FOLDER_PREFIX, writeAtomically } from "../results/run-folder.ts";
 import { requireEmptyFolder } from "../results/shard.ts";
 import { rtoRunOf, saveRtoShard, saveRtoStatement, type RtoResult } from "../results/stored-rto.ts";

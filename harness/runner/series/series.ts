@@ -4,7 +4,7 @@ import { badInput, DrillError } from "../../core/index.ts";
 import { availableDrills } from "../load/catalogue.ts";
 import { drillUsesRunbook } from "../load/load-scenario.ts";
 import { readScenarios, type DrillSummary } from "../load/read-scenarios.ts";
-import type { RunOptions } from "../request.ts";
+import type { RunOptions } from "../options.ts";
 import { runWithRetries } from "../suite/run-with-retries.ts";
 import type { RunSpec } from "../supervisor/run-once.ts";
 import { selectDrills } from "../load/select-drills.ts";

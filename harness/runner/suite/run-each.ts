@@ -3,7 +3,8 @@ import type { DrillResult, RunRecord, SuiteResult } from "../../analysis/judge/i
 import { CONTROLS, isInShard } from "../../ledger/index.ts";
 import { MultipleCasesError, type CatalogueEntry } from "../load/catalogue.ts";
 import { longestRecovery } from "../results/past-runs.ts";
-import type { RunOptions, RunRequest } from "../request.ts";
+import type { RunRequest } from "../request.ts";
+import type { RunOptions } from "../options.ts";
 import { newSuiteId } from "../results/run-folder.ts";
 import { runWithRetries } from "./run-with-retries.ts";
 import type { Session } from "../session.ts";

@@ -3,7 +3,7 @@ import { printableLines } from "../../core/index.ts";
 import { commandOutcomeOf, exitCodeOfSuite, type SuiteResult } from "../../analysis/judge/index.ts";
 import type { CatalogueEntry } from "../load/catalogue.ts";
 import type { Summary } from "../reporter.ts";
-import { SEED_COUNT, type RunOptions } from "../request.ts";
+import { SEED_COUNT, type RunOptions } from "../options.ts";
 import { findStart, type CommandStart } from "./start.ts";
 import { runEach } from "./run-each.ts";
 import { Session, type Caller } from "../session.ts";

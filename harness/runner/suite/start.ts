@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import type { ShardOrigin } from "../../analysis/judge/index.ts";
 import type { CatalogueEntry } from "../load/catalogue.ts";
-import { SEED_COUNT, type RunOptions } from "../request.ts";
+import { SEED_COUNT, type RunOptions } from "../options.ts";
 import type { Journal } from "../results/journal.ts";
 
 export interface CommandStart {

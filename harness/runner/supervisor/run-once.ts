@@ -8,7 +8,8 @@ import { rerunCommandOf } from "../results/rerun-command.ts";
 import { newRunId } from "../results/run-folder.ts";
 import type { Session } from "../session.ts";
 import type { FinishedRun } from "./finish-run.ts";
-import { NeedsContainersError, writeSkippedRun } from "./skipped-run.ts";
+import { writeSkippedRun } from "./skipped-run.ts";
+import { NeedsContainersError } from "../load/needs-containers-error.ts";
 
 /** What sets a run apart from the session's options. By default it is the drill itself, with its runbook as written. */
 export type RunSpec = Pick<RunRequest, "drill" | "seed"> & Partial<RunRequest>;

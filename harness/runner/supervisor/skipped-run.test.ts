@@ -6,7 +6,8 @@ import { noFault } from "../../drill/fault/index.ts";
 import { etcd } from "../../index.ts";
 import type { AbsentCapability } from "../../sandbox/machine/index.ts";
 import { pastRuns } from "../results/past-runs.ts";
-import { NeedsContainersError, writeSkippedRun } from "./skipped-run.ts";
+import { writeSkippedRun } from "./skipped-run.ts";
+import { NeedsContainersError } from "../load/needs-containers-error.ts";
 import { skipUnlessCapable } from "../load/needs.ts";
 
 const ABSENT: readonly AbsentCapability[] = [

@@ -1,6 +1,5 @@
 /** A drill that the host cannot run is skipped. It gets a run folder, but never passes. */
 import { join } from "node:path";
-import { DrillError } from "../../core/index.ts";
 import type { ControlSpec } from "../../ledger/index.ts";
 import { makeRunFolder, newRunId, RECORD_FILE, writeAtomically } from "../results/run-folder.ts";
 
@@ -12,9 +11,6 @@ export interface SkippedRun {
   readonly seed: number;
   readonly reason: string;
 }
-
-/** Signals that the drill cannot run without Docker. */
-export class NeedsContainersError extends DrillError {}
 
 /**
  * Writes the record and the reports of a skipped run to a new run folder in `outDir`.

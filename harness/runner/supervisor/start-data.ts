@@ -1,16 +1,13 @@
 /** Checks or generates the data that a drill starts with, before anything is started. */
 import { basename } from "node:path";
-import type { StartData, StartDataRequest } from "../../sandbox/cluster/index.ts";
+import type { StartDataRequest } from "../../sandbox/cluster/index.ts";
 import { badInput, formatBytes } from "../../core/index.ts";
-import type { LedgerHeader } from "../../ledger/index.ts";
 import { requireRoomForData } from "../disks.ts";
 import { generatedSnapshot } from "../../sandbox/store/index.ts";
 import { findingsOf } from "../../sandbox/data-files/backup/findings.ts";
 import { isOfDqlite } from "../../sandbox/data-files/backup/judge-backup.ts";
 import { openBackup, type Backup } from "../../sandbox/data-files/backup/open-backup.ts";
-
-/** The data for the drill's process: a snapshot is unpacked, and `backup` describes it for the ledger. */
-export interface CheckedData extends StartData, Pick<LedgerHeader, "backup"> {}
+import type { CheckedData } from "../worker/messages.ts";
 
 /**
  * A machine holds the data as its database, in its WAL, as a snapshot file, and restored beside the old folder.

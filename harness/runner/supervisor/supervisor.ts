@@ -16,7 +16,7 @@ import { withLoadTimeout } from "../load/read-scenarios.ts";
 import type { RunRequest } from "../request.ts";
 import { makeRunFolder } from "../results/run-folder.ts";
 import type { Session } from "../session.ts";
-import { NeedsContainersError } from "./skipped-run.ts";
+import { NeedsContainersError } from "../load/needs-containers-error.ts";
 import { prepareStartPayload } from "./start-payload.ts";
 import { WorkerProcess } from "./worker-process.ts";
 

@@ -1,5 +1,5 @@
 /** IPC messages between the supervisor and its child process that runs the drill (worker). */
-import type { HelmChart, StartDataRequest } from "../../sandbox/cluster/index.ts";
+import type { HelmChart, StartData, StartDataRequest } from "../../sandbox/cluster/index.ts";
 import type { DrillErrorCode } from "../../core/index.ts";
 import type { Pause } from "../../drill/debug/pause.ts";
 import type { InterventionChoice, LedgerHeader, RunbookKind } from "../../ledger/index.ts";
@@ -15,8 +15,10 @@ import type {
 import type { LoadScript } from "../../drill/workload/index.ts";
 import type { Installation } from "../installations.ts";
 import type { ProgressEntry } from "../progress-entry.ts";
-import type { CheckedData } from "../supervisor/start-data.ts";
 import type { SiteDownloadRules } from "./download-rules.ts";
+
+/** The data for the drill's process: a snapshot is unpacked, and `backup` describes it for the ledger. */
+export interface CheckedData extends StartData, Pick<LedgerHeader, "backup"> {}
 
 /** What the child process that runs the drill receives with the `start` message. */
 export interface StartPayload extends HostSetup {

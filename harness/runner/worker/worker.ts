@@ -40,7 +40,7 @@ import { recordRun } from "./record-run.ts";
 import { secretSourcesOf } from "./secret-sources.ts";
 import { publishEvidence } from "../results/publish-evidence.ts";
 import type { WorkerRequest } from "../request.ts";
-import { NeedsContainersError } from "../supervisor/skipped-run.ts";
+import { NeedsContainersError } from "../load/needs-containers-error.ts";
 
 /** If the supervisor dies, this process exits after this time at the latest. Teardown normally takes 1 s. */
 const ORPHAN_EXIT_TIMEOUT_MS = 30_000;

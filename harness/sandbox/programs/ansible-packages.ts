@@ -1,6 +1,6 @@
 /**
  * Downloads Ansible's collections and Python libraries. The host only stores their wheels and archives. The workstation
- * unpacks and loads them (runbook/code/install-ansible.ts).
+ * unpacks and loads them (runbook/execute/code/install-ansible.ts).
  */
 import { hash } from "node:crypto";
 import { readdirSync, writeFileSync } from "node:fs";
