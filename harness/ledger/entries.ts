@@ -533,7 +533,7 @@ export const ENTRY_SCHEMAS = {
       repeated: z.literal(true).exactOptional(),
       /** The command that ran. */
       command: stepText.exactOptional(),
-      /** For Markdown: the runbook's text for this step. Ledgers of 0.6.0 and earlier lack this and the next two. */
+      /** For Markdown: the runbook's text for this step. Ledgers of 0.6.0 and earlier lack the next two fields. */
       written: authored.exactOptional(),
       /** Which of the header's `plan.commands` the step runs. Empty for a step that the plan adds. */
       commandIndexes: z.array(id).exactOptional(),

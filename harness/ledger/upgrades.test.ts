@@ -52,6 +52,39 @@ test("keeps a missing dependency of 0.5.0 only if it was found before the fault"
   expect(upgraded.entries).toEqual([{ kind: "missing-dependency", name: "jq" }, undefined]);
 });
 
+test.for([
+  { enabledUnits: ["etcd.service"], isReboot: true },
+  { enabledUnits: [], isReboot: undefined },
+])("marks an old restart as a reboot only if the member is a unit: $enabledUnits", ({ enabledUnits, isReboot }) => {
+  const entries = [
+    { kind: "restart", event: "restarted", node: "n1" },
+    { kind: "machine-state", enabledUnits },
+    { kind: "process", process: "etcd" },
+  ];
+
+  const upgraded = upgradeLedger({ header: { schemaVersion: 17 }, entries });
+
+  expect(upgraded.entries[0]?.["isReboot"]).toBe(isReboot);
+});
+
+test("gives the steps of 0.6.0 their text, and does not list an added command as a replacement", () => {
+  const exceptions = [
+    { line: 1, quote: "before" },
+    { line: 3, quote: "rm" },
+  ];
+  const runbook = { text: "# Restore\n  ls\n  rm \\\n    <file>\n  pwd", plan: { exceptions } };
+  const entries = [
+    { kind: "step", part: "preparation", line: 1, planLine: 4, command: "touch a" },
+    { kind: "step", part: "recovery", line: 2, command: "ls" },
+    { kind: "step", part: "recovery", line: 3, command: "rm a" },
+  ];
+
+  const upgraded = upgradeLedger({ header: { schemaVersion: 17, runbook }, entries });
+
+  expect(upgraded.entries.map((step) => step?.["written"])).toEqual([undefined, "ls", "rm \\\n  <file>"]);
+  expect(upgraded.header["runbook"]).toMatchObject({ plan: { exceptions: [{ line: 3 }] } });
+});
+
 // If this fails, add an upgrade. Users have archived such files, so the recording must stay as it is.
 test("reads and judges a ledger as Drillbook 0.4.0 wrote it", async () => {
   const path = recordingFile("microk8s-reinstall-dbctl.failed");

@@ -13,8 +13,8 @@ export interface RawLedger {
 export interface Upgrade {
   /** Gets the entries as they were before this upgrade. */
   readonly header?: (header: RawLine, entries: readonly RawLine[]) => RawLine;
-  /** Gets every entry, and the header as it was before this upgrade. Returns undefined to drop the entry. */
-  readonly entry?: (entry: RawLine, header: RawLine) => RawLine | undefined;
+  /** Gets every entry, and the ledger as it was before this upgrade. Returns undefined to drop the entry. */
+  readonly entry?: (entry: RawLine, header: RawLine, entries: readonly RawLine[]) => RawLine | undefined;
 }
 
 /** The schema version of Drillbook 0.4.0. */
@@ -115,6 +115,70 @@ function omit(record: unknown, names: readonly string[]): RawLine {
   return Object.fromEntries(Object.entries(record as RawLine).filter(([name]) => !names.includes(name)));
 }
 
+/** Fills in what earlier versions left to their readers: whether a restart was a reboot, and the text of each step. */
+const OMITTED_FIELDS: Upgrade = {
+  header: withoutAddedCommands,
+  entry: (entry, header, entries) => {
+    if (entry["kind"] === "runbook-edited") return withoutAddedCommands(entry);
+    if (entry["kind"] === "step") return withWrittenText(entry, header, entries);
+
+    const isRestartOfNode = entry["kind"] === "restart" && entry["node"] !== null && entry["event"] !== "not-steady";
+    return isRestartOfNode && hasUnmarkedReboots(entries) ? { ...entry, isReboot: true } : entry;
+  },
+};
+
+/** Before `isReboot`, a drill rebooted the machines whose member is a unit. */
+function hasUnmarkedReboots(entries: readonly RawLine[]): boolean {
+  const entriesOf = (kind: string): readonly RawLine[] => entries.filter((entry) => entry["kind"] === kind);
+  if (entriesOf("restart").some(({ isReboot }) => isReboot)) return false;
+
+  const units = new Set(entriesOf("machine-state").flatMap(({ enabledUnits }) => enabledUnits));
+  return entriesOf("process").some(({ process }) => units.has(`${String(process)}.service`));
+}
+
+/** Up to 0.6.0, a plan had no `commands`, and listed each command that it adds as a replacement of line 1. */
+function withoutAddedCommands(parent: RawLine): RawLine {
+  const runbook = parent["runbook"] as RawLine | null | undefined;
+  const plan = runbook?.["plan"] as { commands?: unknown; exceptions: readonly RawLine[] } | undefined;
+  if (plan === undefined || plan.commands !== undefined) return parent;
+
+  const exceptions = plan.exceptions.filter(({ line, quote }) => line !== 1 || quote !== "before");
+  return { ...parent, runbook: { ...runbook, plan: { ...plan, exceptions } } };
+}
+
+/** Up to 0.6.0, a step of a Markdown runbook had only the command that ran. */
+function withWrittenText(step: RawLine, header: RawLine, entries: readonly RawLine[]): RawLine {
+  const { command, file, line, part, planLine, written } = step;
+  const isAddedByPlan = part === "preparation" && line === 1 && planLine !== undefined;
+  if (written !== undefined || file !== undefined || isAddedByPlan) return step;
+
+  const original = header["runbook"] as RawLine | null | undefined;
+  if (!original || original["form"] !== undefined) return step;
+
+  const lastEdit = entries.slice(0, entries.indexOf(step)).findLast(({ kind }) => kind === "runbook-edited");
+  const { text } = (lastEdit?.["runbook"] ?? original) as { text: string };
+  const lines = text.split(/\r?\n/).slice(Number(line) - 1);
+
+  const isVerbatim = typeof command === "string" && beginsWithCommand(lines, command);
+  return { ...step, written: isVerbatim ? command : firstCommandOf(lines) };
+}
+
+function beginsWithCommand(lines: readonly string[], command: string): boolean {
+  const inOneLine = (text: string): string => text.replaceAll(/\s+/g, " ");
+
+  const lineCount = command.split("\n").length;
+  return inOneLine(lines.slice(0, lineCount).join("\n")).includes(inOneLine(command));
+}
+
+/** The first line with its continuation lines, without its indentation. It may be the fence that opens a block. */
+function firstCommandOf(lines: readonly string[]): string {
+  const lastIndex = lines.findIndex((line) => !/(?:\\|\||&&)$|^\s*```\w/.test(line));
+  const command = lastIndex < 0 ? lines : lines.slice(0, lastIndex + 1);
+
+  const indentation = /^\s*/.exec(command[0] ?? "")?.[0] ?? "";
+  return command.map((line) => (line.startsWith(indentation) ? line.slice(indentation.length) : line)).join("\n");
+}
+
 /** Oldest first. Append to this list, and never change an upgrade that has been released. */
 const UPGRADES: readonly Upgrade[] = [
   FIXED_RATES,
@@ -123,6 +187,7 @@ const UPGRADES: readonly Upgrade[] = [
   WITHOUT_INTERRUPT,
   ONE_RULE,
   WITHOUT_WAIVERS,
+  OMITTED_FIELDS,
 ];
 
 /** The schema version that this Drillbook writes. */
@@ -135,7 +200,7 @@ export function upgradeLedger(ledger: RawLedger, upgrades: readonly Upgrade[] = 
 
   for (const upgrade of upgrades.slice(schemaVersion - OLDEST_SCHEMA_VERSION)) {
     const oldEntries = entries.filter((entry) => entry !== undefined);
-    if (upgrade.entry) entries = entries.map((entry) => entry && upgrade.entry?.(entry, header));
+    if (upgrade.entry) entries = entries.map((entry) => entry && upgrade.entry?.(entry, header, oldEntries));
     if (upgrade.header) header = upgrade.header(header, oldEntries);
     schemaVersion++;
   }

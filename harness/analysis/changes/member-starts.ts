@@ -24,7 +24,7 @@ export function withRepeatsBySteps(ledger: Ledger, start: MemberState): readonly
   return [start, ...repeats.map((event) => ({ ...start, startedAtMs: startTimeOf(event) }))];
 }
 
-/** Older ledgers only have the time at which the start was recorded. */
+/** When the process started or, if the entry does not say, when the entry was recorded. */
 export function startTimeOf({ atMs, startedAtMs }: EntryOf<"process">): number {
   return startedAtMs ?? atMs;
 }

@@ -69,7 +69,7 @@ function adviseAgainstRestarts({ all, inRecovery, ledger }: Evidence): string {
   return `${ledger.header.storeProgram} was restarted automatically on ${listHosts(ledger, nodes)}. Choose a fault that lasts: loseMachines() if the runbook sets up new machines, or else commands() with a command that stops the service before it does the damage.`;
 }
 
-/** Ledgers of 0.8.0 and earlier say this only with an automatic restart. */
+/** Whether the drill expects that only its runbook ends the outage. */
 function isHealingUnexpected({ all, spec }: Evidence): boolean {
   if (all("own-restart").some(({ isExpected }) => !isExpected)) return true;
 

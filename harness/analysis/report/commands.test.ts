@@ -52,13 +52,13 @@ test.each([
 ])("tells an adaptation from a placeholder in %s", (written, values, executed, isAdapted) => {
   const ledger = runOf(written, { values });
 
-  expect(commandsOf(ledger, firstStepOf(ledger))).toEqual({ written, executed, isAdapted, isOwn: false });
+  expect(commandsOf(firstStepOf(ledger))).toEqual({ written, executed, isAdapted, isOwn: false });
 });
 
 test("neither counts Drillbook's snapshot nor lists it as a replacement", () => {
   const ledger = runOf("rm a\nrm b", { before: [{ snapshot: "/b/a.db", on: "each member" }] });
 
-  expect(commandsOf(ledger, firstStepOf(ledger))).toMatchObject({ written: undefined, isAdapted: false, isOwn: true });
+  expect(commandsOf(firstStepOf(ledger))).toMatchObject({ written: undefined, isAdapted: false, isOwn: true });
   expect(ledger.header.runbook?.plan?.exceptions).toEqual([]);
   expect(describeStepCoverage(ledger)).toEqual(["2 of 2 commands ran as written."]);
 });
@@ -102,7 +102,7 @@ test("does not present a function's template as the executed command", () => {
   const ledger = { ...healthy, header: { ...healthy.header, runbook } };
   const step = { ...firstStepOf(healthy), line: 1, command: "rm ${…}" };
 
-  expect(commandsOf(ledger, step)).toMatchObject({ written: step.command, executed: undefined, isAdapted: false });
+  expect(commandsOf(step)).toMatchObject({ written: step.command, executed: undefined, isAdapted: false });
 });
 
 test("shows the executed command and the user's host in every format", () => {

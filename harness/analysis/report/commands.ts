@@ -1,5 +1,5 @@
 /** Compares what the runbook says with what a step has executed. */
-import { isAddedByPlan, type Ledger, type RunbookRecord, type StepEntry } from "../../ledger/index.ts";
+import { isAddedByPlan, type StepEntry } from "../../ledger/index.ts";
 
 /** Both texts come from the ledger, so they have passed its filter. */
 interface StepCommands {
@@ -17,38 +17,13 @@ interface StepCommands {
 const CONTINUED_LINE = /(?:\\|\||&&)$|^\s*```\w/;
 
 /** Returns a step's command as it is written, and as it ran. */
-export function commandsOf(ledger: Ledger, step: StepEntry): StepCommands {
+export function commandsOf(step: StepEntry): StepCommands {
   const { command, isOwn = false, replaced = false } = step;
   if (isAddedByPlan(step)) return { written: undefined, executed: command, isAdapted: false, isOwn };
 
-  const written = step.written ?? findWrittenText(ledger, step);
+  // Code records its commands as written, because its variables may hold secrets.
+  const written = step.written ?? command;
   return { written, executed: command === written ? undefined : command, isAdapted: replaced, isOwn };
-}
-
-/** The runbook's commands that the plan replaces or skips. */
-export function exceptionsOf({ plan }: RunbookRecord): NonNullable<RunbookRecord["plan"]>["exceptions"] {
-  if (plan === undefined) return [];
-  if (plan.commands !== undefined) return plan.exceptions;
-
-  // Ledgers of 0.6.0 and earlier list each command that the plan adds as a replacement of line 1.
-  return plan.exceptions.filter(({ line, quote }) => line !== 1 || quote !== "before");
-}
-
-/** Code records its commands as written, because its variables may hold secrets. Older Markdown steps have only what ran. */
-function findWrittenText({ header: { runbook } }: Ledger, { command, file, line }: StepEntry): string | undefined {
-  if (runbook === null || runbook.form !== undefined || file !== undefined) return command;
-
-  const lines = runbook.text.split(/\r?\n/).slice(line - 1);
-  const source = firstCommandOf(lines).join("\n");
-  if (command === undefined) return source;
-
-  const lineCount = command.split("\n").length;
-  const isVerbatim = inOneLine(lines.slice(0, lineCount).join("\n")).includes(inOneLine(command));
-  return isVerbatim ? command : source;
-}
-
-function inOneLine(text: string): string {
-  return text.replaceAll(/\s+/g, " ");
 }
 
 /** The command that begins at the first line, with its continuation lines, and without its indentation. */

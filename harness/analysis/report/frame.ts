@@ -130,7 +130,7 @@ function executedRowsAt(
   const shown = steps.find((step) => step === failed) ?? steps[0];
   if (shown === undefined) return [];
 
-  const { executed } = commandsOf(ledger, shown);
+  const { executed } = commandsOf(shown);
   if (executed === undefined) return [];
 
   const allLines = executed.split("\n");

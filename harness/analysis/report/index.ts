@@ -14,4 +14,3 @@ export { capitalize, count, describeData, textTable } from "./format.ts";
 export { concessionsOf, summarizeConcessions } from "./concessions.ts";
 export { describeSmallerDatabase } from "./site.ts";
 export { originOf } from "./origin.ts";
-export { exceptionsOf } from "./commands.ts";

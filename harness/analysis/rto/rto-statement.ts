@@ -13,15 +13,7 @@ import {
   type Loss,
 } from "../judge/index.ts";
 import type { LedgerHeader, RunbookRecord } from "../../ledger/index.ts";
-import {
-  count,
-  describeData,
-  describeRpo,
-  describeSmallerDatabase,
-  exceptionsOf,
-  originOf,
-  summarizeConcessions,
-} from "../report/index.ts";
+import { count, describeData, describeRpo, describeSmallerDatabase, originOf, summarizeConcessions } from "../report/index.ts";
 import { formatDuration, formatMeasured } from "./durations.ts";
 import {
   assumedMs,
@@ -350,7 +342,7 @@ function conditionRows({ header, result }: RtoRun): readonly StatementRow[] {
 function describeRunbook({ runbook }: LedgerHeader): string {
   if (runbook === null) return "none, because the cluster recovers by itself";
 
-  const exceptions = unique(exceptionsOf(runbook).map(({ how, line }) => `line ${line} was ${how}`));
+  const exceptions = unique((runbook.plan?.exceptions ?? []).map(({ how, line }) => `line ${line} was ${how}`));
   return [describeFile(runbook), ...exceptions].join("; ");
 }
 

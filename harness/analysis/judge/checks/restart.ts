@@ -118,12 +118,7 @@ function describeRestartEvents({ all, ledger }: Evidence, event: EntryOf<"restar
 }
 
 function restartMethod({ all }: Evidence): "reboot" | "restart" {
-  if (all("restart").some(({ isReboot }) => isReboot)) return "reboot";
-
-  // Older ledgers lack that field. They rebooted the machines whose member is a unit.
-  const units = new Set(all("machine-state").flatMap(({ enabledUnits }) => enabledUnits));
-  const isUnit = all("process").some(({ process }) => units.has(`${process}.service`));
-  return isUnit ? "reboot" : "restart";
+  return all("restart").some(({ isReboot }) => isReboot) ? "reboot" : "restart";
 }
 
 function restartFailure(evidence: Evidence, details: readonly string[]): CheckResult {

@@ -11,7 +11,7 @@ import { type State, toHast } from "mdast-util-to-hast";
 import { unique } from "../../../core/index.ts";
 import { changesByStep } from "../../judge/index.ts";
 import { isAddedByPlan, withoutFrontMatter, type Ledger, type StepEntry } from "../../../ledger/index.ts";
-import { commandsOf, exceptionsOf } from "../commands.ts";
+import { commandsOf } from "../commands.ts";
 import { formatSecondsOr } from "../format.ts";
 import { stepDurationMs } from "../steps.ts";
 import { renderDiff } from "./changes.ts";
@@ -54,13 +54,13 @@ export function runbookSection(ledger: Ledger): Element | null {
 
   const { skippedSections = [] } = plan ?? {};
   const otherSteps = [...remainingSteps].map((step) =>
-    renderBlock(describeStep(ledger, step), commandsOf(ledger, step).written ?? "", [renderStep(step)]),
+    renderBlock(describeStep(ledger, step), commandsOf(step).written ?? "", [renderStep(step)]),
   );
   const otherStepsTitle = form ? "Steps in other files" : "Steps outside the code blocks";
 
   return foldedSection("runbook", changes.size > 0 ? "Runbook and its changes" : "Runbook", false, [
     note(`${file}, sha256 ${sha256}${plan === undefined ? "" : `, with the plan ${plan.file}`}`),
-    ...exceptionsOf(runbook).map(({ answer, how, line, quote }) =>
+    ...(runbook.plan?.exceptions ?? []).map(({ answer, how, line, quote }) =>
       note(`Line ${line}, “${quote}”, is ${how}: ${answer}`),
     ),
     ...skippedSections.map((section) => note(`The section “${section}” is skipped.`)),
@@ -86,7 +86,7 @@ function renderBlock(caption: string, commands: string, results: Element[]): Ele
 }
 
 function renderStepResult(ledger: Ledger, step: StepEntry): Element {
-  const { executed } = commandsOf(ledger, step);
+  const { executed } = commandsOf(step);
   const duration = formatSecondsOr(stepDurationMs(step), "not run");
   const showsCommand = executed !== undefined && step.startMs !== null;
 

@@ -28,7 +28,7 @@ export function anchorOf(ledger: Ledger, step: StepEntry): string | undefined {
 
 /** For example, `line 9 on n1`. */
 export function describeStep(ledger: Ledger, step: StepEntry): string {
-  const { isOwn } = commandsOf(ledger, step);
+  const { isOwn } = commandsOf(step);
   const place = isOwn ? "Drillbook's snapshot" : describeLine(ledger, locationOfStep(ledger, step));
   return `${place} on ${step.node === null ? step.role : hostName(ledger, step.node)}`;
 }

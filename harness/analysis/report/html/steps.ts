@@ -63,7 +63,7 @@ export function stepsSection(ledger: Ledger, report: RunReport, files: readonly 
 }
 
 function renderItem(ledger: Ledger, step: StartedStep, isCause: boolean): Element {
-  const { executed, written } = commandsOf(ledger, step);
+  const { executed, written } = commandsOf(step);
   const summary = (written ?? executed ?? step.id).slice(0, MAX_SUMMARY_CHARS);
 
   const causeChip = isCause ? h("span.chip.inconclusive", "cause") : null;
@@ -82,7 +82,7 @@ function renderHeading(ledger: Ledger, { timeline }: DrillResult, step: StartedS
 }
 
 function renderCommands(ledger: Ledger, step: StepEntry): readonly Element[] {
-  const { executed, isAdapted, written } = commandsOf(ledger, step);
+  const { executed, isAdapted, written } = commandsOf(step);
   if (written === undefined || executed === undefined) {
     const command = written ?? executed;
     return command === undefined ? [] : [h("h4", "Command"), preformatted(command)];
