@@ -4,7 +4,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from "vitest/config";
-import { machinePool, skipFilesWithoutMachines } from "./fixtures/live/machine-pool.ts";
+import { machinePool, skipFilesWithoutMachines } from "./fixtures/helpers/vitest/machine-pool.ts";
 import { drills } from "./harness/vitest.ts";
 import { PUBLIC_MODULES } from "./scripts/build/public-modules.ts";
 
@@ -30,7 +30,7 @@ function onHost(options: TestProjectInlineConfiguration["test"]): TestProjectInl
       isolate: false,
       // Share a compile cache, because the CLI tests start about a hundred Node processes with the same code.
       env: { NODE_COMPILE_CACHE: fileURLToPath(new URL("node_modules/.cache/drillbook", import.meta.url)) },
-      setupFiles: ["fixtures/property-seed.ts"],
+      setupFiles: ["fixtures/helpers/vitest/property-seed.ts"],
       // Set the order explicitly. By default, Vitest runs a project with one worker after all the others.
       sequence: { groupOrder: 1 },
       // The timeout is only meant to catch hangs, so it is long enough for a loaded two-core host.
@@ -61,7 +61,7 @@ function onMachines(
       maxConcurrency: twoAtOnce === "tests" ? 2 : 1,
       // Runs after the unit tests, whose CPU load would distort timings.
       sequence: { groupOrder },
-      globalSetup: ["fixtures/live/setup.ts"],
+      globalSetup: ["fixtures/helpers/live/setup.ts"],
       testTimeout: 300_000,
       hookTimeout: 300_000,
     },
@@ -71,7 +71,7 @@ function onMachines(
 const config: ViteUserConfig = defineConfig({
   test: {
     // Set explicitly, because Vitest's auto-detected reporter can hide skipped tests.
-    reporters: ["default", "./fixtures/live/skip-reporter.ts"],
+    reporters: ["default", "fixtures/helpers/vitest/skip-reporter.ts"],
     // Code that runs in a child process or a thread, such as a drill's worker, is not counted.
     coverage: {
       include: ["harness/**/*.ts"],
@@ -88,7 +88,7 @@ const config: ViteUserConfig = defineConfig({
       onHost({
         name: "integration",
         include: [filesOf("integration")],
-        globalSetup: ["fixtures/workers/bundle-fake-worker.ts"],
+        globalSetup: ["fixtures/fakes/workers/bundle-fake-worker.ts"],
       }),
       onMachines("smoke", 2),
       onMachines("live", 3, "files"),

@@ -1,7 +1,7 @@
 /** As faults.slow.test.ts, for the faults that need containers. */
 import { describe, expect, test } from "vitest";
-import { injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/live/isolated-fault.ts";
-import { platformProgramsOrSkip } from "../fixtures/live/programs.ts";
+import { injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/helpers/live/isolated-fault.ts";
+import { platformProgramsOrSkip } from "../fixtures/helpers/live/programs.ts";
 import { listScenariosIn, scenarioOf } from "../harness/runner/load/catalogue.ts";
 import { loadDrill } from "../harness/runner/load/load-scenario.ts";
 import { requiredCapabilities } from "../harness/sandbox/cluster/index.ts";

@@ -4,8 +4,8 @@
  */
 // @images kind-images *
 import { expect, test } from "vitest";
-import { injectInIsolatedWorker } from "../fixtures/live/isolated-fault.ts";
-import { platformProgramsOrSkip } from "../fixtures/live/programs.ts";
+import { injectInIsolatedWorker } from "../fixtures/helpers/live/isolated-fault.ts";
+import { platformProgramsOrSkip } from "../fixtures/helpers/live/programs.ts";
 import { listScenariosIn } from "../harness/runner/load/catalogue.ts";
 import { loadScenario } from "../harness/runner/load/load-scenario.ts";
 import { findChartImages } from "../harness/runner/supervisor/chart-images.ts";

@@ -1,7 +1,7 @@
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { startDrillbook } from "../fixtures/live/drillbook-process.ts";
-import { scratchRun } from "../fixtures/machine/scratch-run.ts";
+import { startDrillbook } from "../fixtures/helpers/live/drillbook-process.ts";
+import { scratchRun } from "../fixtures/helpers/machine/scratch-run.ts";
 import { listRunResources, removeRunResources, runDocker } from "../harness/sandbox/machine/containers/engine.ts";
 import { SUBSTRATES } from "../harness/sandbox/machine/index.ts";
 import { labelledProcesses } from "../harness/sandbox/machine/process/labelled-processes.ts";

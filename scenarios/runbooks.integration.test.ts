@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { runbookAt } from "../fixtures/in-memory/runbook.ts";
+import { runbookAt } from "../fixtures/fakes/in-memory/runbook.ts";
 import { listScenariosIn } from "../harness/runner/load/catalogue.ts";
 import { loadScenario } from "../harness/runner/load/load-scenario.ts";
 import {

@@ -1,13 +1,13 @@
-/** `npm run accuracy`: drills the runbooks of fixtures/accuracy, stores their ledgers, and writes the page. */
+/** `npm run accuracy`: drills the runbooks of fixtures/suites/accuracy, stores their ledgers, and writes the page. */
 import { cpSync, existsSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, matchesGlob } from "node:path";
 import { runDrill } from "drillbook";
-import { PROJECT, RUNBOOKS, type CampaignRunbook } from "../fixtures/accuracy/runbooks.ts";
-import { isMisleading, scoreRun, type Score } from "../fixtures/accuracy/score.ts";
-import { judgeRun } from "../fixtures/verdicts/judged-run.ts";
-import { recordingFile } from "../fixtures/verdicts/recordings.ts";
-import { storeLedger } from "../fixtures/verdicts/store-ledger.ts";
+import { PROJECT, RUNBOOKS, type CampaignRunbook } from "../fixtures/suites/accuracy/runbooks.ts";
+import { isMisleading, scoreRun, type Score } from "../fixtures/suites/accuracy/score.ts";
+import { judgeRun } from "../fixtures/suites/verdicts/judged-run.ts";
+import { recordingFile } from "../fixtures/suites/verdicts/recordings.ts";
+import { storeLedger } from "../fixtures/suites/verdicts/store-ledger.ts";
 import { accuracyPage, PAGE_FILE } from "./accuracy/page.ts";
 import { parseScriptOptions } from "./script-options.ts";
 

@@ -371,7 +371,7 @@ async function runTests(file: string): Promise<readonly Result[]> {
   const reportFile = join(scratch.path, `${basename(file)}.json`);
   const reporters = [
     "--reporter=default",
-    "--reporter=./fixtures/live/skip-reporter.ts",
+    "--reporter=./fixtures/helpers/vitest/skip-reporter.ts",
     "--reporter=json",
     `--outputFile.json=${reportFile}`,
   ];

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { execa } from "execa";
-import { DRILLBOOK, openTerminal } from "../fixtures/live/real-terminal.ts";
+import { DRILLBOOK, openTerminal } from "../fixtures/helpers/live/real-terminal.ts";
 
 const ROOT = dirname(import.meta.dirname);
 const SIZE = { columns: 120, rows: 44 };

@@ -8,7 +8,7 @@ import { childrenOf } from "../sandbox/machine/process/labelled-processes.ts";
 import { privateFolder } from "../sandbox/machine/process/private-folder.ts";
 
 const LAUNCHER = join(import.meta.dirname, "drillbook.js");
-const COPYING_WORKER = join(import.meta.dirname, "../../fixtures/workers/copying-worker.ts");
+const COPYING_WORKER = join(import.meta.dirname, "../../fixtures/fakes/workers/copying-worker.ts");
 
 let scratch: string;
 

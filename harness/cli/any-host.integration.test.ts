@@ -14,8 +14,8 @@ import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { execa } from "execa";
 import { afterAll, expect, onTestFinished, test } from "vitest";
-import { recordingFile } from "../../fixtures/verdicts/recordings.ts";
-import { etcdFolder, walEntries } from "../../fixtures/inspect/etcd-folder.ts";
+import { recordingFile } from "../../fixtures/suites/verdicts/recordings.ts";
+import { etcdFolder, walEntries } from "../../fixtures/builders/inspect/etcd-folder.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const cwd = realpathSync(mkdtempSync(join(tmpdir(), "drillbook-any-host-")));
@@ -113,7 +113,7 @@ function installDockerClient(kernel: string): void {
   mkdirSync(join(cwd, "bin"));
   onTestFinished(() => rmSync(join(cwd, "bin"), { recursive: true }));
 
-  copyFileSync(join(ROOT, "fixtures/workers/describing-docker.sh"), join(cwd, "bin/docker"));
+  copyFileSync(join(ROOT, "fixtures/fakes/workers/describing-docker.sh"), join(cwd, "bin/docker"));
   writeFileSync(join(cwd, "bin/info.json"), JSON.stringify({ OSType: "linux", KernelVersion: kernel }));
 }
 

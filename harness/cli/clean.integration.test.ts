@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
 import { registerRun } from "../sandbox/machine/index.ts";
 
 const LAUNCHER = fileURLToPath(new URL("drillbook.js", import.meta.url));

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import type { TestResult } from "allure-js-commons";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { beforeEach, describe, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { schemaErrors } from "../../fixtures/reports/published-schema.ts";
-import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
-import { setUpCommandLine, FAKE_WORKER } from "../../fixtures/workers/command-line.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { schemaErrors } from "../../fixtures/helpers/published-schema.ts";
+import { capturedTerminal } from "../../fixtures/fakes/workers/captured-terminal.ts";
+import { setUpCommandLine, FAKE_WORKER } from "../../fixtures/fakes/workers/command-line.ts";
 import { parseSuite } from "../analysis/judge/index.ts";
 import { runCommandLine } from "./command-line.ts";
 

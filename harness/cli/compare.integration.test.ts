@@ -2,10 +2,10 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { commitChange, drillSource } from "../../fixtures/git-project.ts";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { writeFilesIn } from "../../fixtures/sites/write-files.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { commitChange, drillSource } from "../../fixtures/helpers/git-project.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { writeFilesIn } from "../../fixtures/helpers/sites/write-files.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 
 const { drillbook, reports, terminal } = setUpCommandLine([]);
 

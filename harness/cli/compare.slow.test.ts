@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { test } from "vitest";
-import { commitChange, createRepository, PROJECT_WITH_SITE, UNIT_FILE } from "../../fixtures/git-project.ts";
-import { startDrillbook } from "../../fixtures/live/drillbook-process.ts";
-import { programsOrSkip } from "../../fixtures/live/programs.ts";
+import { commitChange, createRepository, PROJECT_WITH_SITE, UNIT_FILE } from "../../fixtures/helpers/git-project.ts";
+import { startDrillbook } from "../../fixtures/helpers/live/drillbook-process.ts";
+import { programsOrSkip } from "../../fixtures/helpers/live/programs.ts";
 
 const drillWith = (
   runbook: string,

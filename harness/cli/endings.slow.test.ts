@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { startDrillbook, type DrillbookProcess } from "../../fixtures/live/drillbook-process.ts";
-import { programsOrSkip } from "../../fixtures/live/programs.ts";
+import { startDrillbook, type DrillbookProcess } from "../../fixtures/helpers/live/drillbook-process.ts";
+import { programsOrSkip } from "../../fixtures/helpers/live/programs.ts";
 import { readLedger, type Ledger, type LedgerEntry } from "../ledger/index.ts";
 import { labelledProcesses } from "../sandbox/machine/process/labelled-processes.ts";
 

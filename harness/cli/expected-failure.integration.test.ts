@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
-import { EXPECTED_FAILURE_DRILLS } from "../../fixtures/workers/expected-failure.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { capturedTerminal } from "../../fixtures/fakes/workers/captured-terminal.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
+import { EXPECTED_FAILURE_DRILLS } from "../../fixtures/fakes/workers/expected-failure.ts";
 import { parseSuite, type SuiteDrill } from "../analysis/judge/index.ts";
 import { runCommandLine } from "./command-line.ts";
 

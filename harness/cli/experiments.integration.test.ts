@@ -2,8 +2,8 @@ import { execSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 
 const { drillbook, reports, reportDir, terminal } = setUpCommandLine(["passes", "fails"]);
 const RUNBOOK = "scenarios/passes/runbook.md";

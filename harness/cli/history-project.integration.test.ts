@@ -1,9 +1,9 @@
 import { appendFileSync, cpSync, existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { commitChange } from "../../fixtures/git-project.ts";
-import { writeFilesIn } from "../../fixtures/sites/write-files.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { commitChange } from "../../fixtures/helpers/git-project.ts";
+import { writeFilesIn } from "../../fixtures/helpers/sites/write-files.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 import { digestsOfDrill } from "../runner/load/drill-digests.ts";
 import { loadDrill } from "../runner/load/load-scenario.ts";
 import { writeSkippedRun } from "../runner/supervisor/skipped-run.ts";

@@ -1,8 +1,8 @@
 import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { recordingFile } from "../../fixtures/verdicts/recordings.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { recordingFile } from "../../fixtures/suites/verdicts/recordings.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 import { readLedger } from "../ledger/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);

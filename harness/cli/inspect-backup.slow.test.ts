@@ -5,10 +5,10 @@ import { dirname, join } from "node:path";
 import { execa } from "execa";
 import fc from "fast-check";
 import { afterAll, expect, test, type TestContext } from "vitest";
-import { putKeys, startLoneEtcd } from "../../fixtures/live/lone-etcd.ts";
-import { programsOrSkip } from "../../fixtures/live/programs.ts";
-import { withHash } from "../../fixtures/inspect/archives.ts";
-import { runInspect } from "../../fixtures/inspect/command.ts";
+import { putKeys, startLoneEtcd } from "../../fixtures/helpers/live/lone-etcd.ts";
+import { programsOrSkip } from "../../fixtures/helpers/live/programs.ts";
+import { withHash } from "../../fixtures/builders/inspect/archives.ts";
+import { runInspect } from "../../fixtures/helpers/inspect-command.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-backups-"));
 afterAll(() => rmSync(root, { recursive: true }));

@@ -23,10 +23,10 @@ import {
   metadataFile,
   openSegment,
   snapshotFiles,
-} from "../../fixtures/inspect/dqlite-folder.ts";
-import { snapshotOf } from "../../fixtures/inspect/archives.ts";
-import { etcdFolder, walEntries } from "../../fixtures/inspect/etcd-folder.ts";
-import { withFlippedBits, withoutFile, type FileContents } from "../../fixtures/inspect/folder.ts";
+} from "../../fixtures/builders/inspect/dqlite-folder.ts";
+import { snapshotOf } from "../../fixtures/builders/inspect/archives.ts";
+import { etcdFolder, walEntries } from "../../fixtures/builders/inspect/etcd-folder.ts";
+import { withFlippedBits, withoutFile, type FileContents } from "../../fixtures/builders/inspect/folder.ts";
 import { runCommandLine } from "./command-line.ts";
 import { inspectJsonSchema } from "../sandbox/data-files/inspection-json.ts";
 import { openStoreFolder } from "../sandbox/data-files/open-store-folder.ts";

@@ -2,10 +2,10 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
-import { commitChange, drillSource } from "../../fixtures/git-project.ts";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { writeFilesIn } from "../../fixtures/sites/write-files.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { commitChange, drillSource } from "../../fixtures/helpers/git-project.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { writeFilesIn } from "../../fixtures/helpers/sites/write-files.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 import { parseResult, parseSuite } from "../analysis/judge/index.ts";
 
 const DRILLS = ["passes", "fails", "refuses", "waits", "is-inconclusive-for-even-seeds"];

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
+import { capturedTerminal } from "../../fixtures/fakes/workers/captured-terminal.ts";
 import { defineCommands, runCommandLine } from "./command-line.ts";
 
 /** Any other command gets the folder of a drill for each argument that it requires. */

@@ -1,9 +1,9 @@
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { commitChange } from "../../fixtures/git-project.ts";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { commitChange } from "../../fixtures/helpers/git-project.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 
 const { drillbook, terminal } = setUpCommandLine(["passes", "heals-by-itself", "fails", "is-skipped"]);
 const at = (path: string): string => join(terminal().cwd, path);

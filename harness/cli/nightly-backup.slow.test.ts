@@ -15,12 +15,12 @@ import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { execa } from "execa";
 import { assert, expect, test, type TestContext } from "vitest";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { loopbackAddress, putKeys, startLoneEtcd } from "../../fixtures/live/lone-etcd.ts";
-import { programsOrSkip } from "../../fixtures/live/programs.ts";
-import { startProgram } from "../../fixtures/live/started-program.ts";
-import { writeFilesIn } from "../../fixtures/sites/write-files.ts";
-import { CHOWN, ONE_MEMBER, ONE_MEMBER_PLAN, ONLY_DISK_LOST } from "../../fixtures/verdicts/runbook-parts.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { loopbackAddress, putKeys, startLoneEtcd } from "../../fixtures/helpers/live/lone-etcd.ts";
+import { programsOrSkip } from "../../fixtures/helpers/live/programs.ts";
+import { startProgram } from "../../fixtures/helpers/live/started-program.ts";
+import { writeFilesIn } from "../../fixtures/helpers/sites/write-files.ts";
+import { CHOWN, ONE_MEMBER, ONE_MEMBER_PLAN, ONLY_DISK_LOST } from "../../fixtures/suites/verdicts/runbook-parts.ts";
 
 const GUIDE = readFileSync(new URL("../../docs/how-to/test-last-nights-backup.md", import.meta.url), "utf8");
 const CLI = join(import.meta.dirname, "drillbook.js");

@@ -1,8 +1,8 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readRecording, recordingFile } from "../../fixtures/verdicts/recordings.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { readRecording, recordingFile } from "../../fixtures/suites/verdicts/recordings.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 import { runCommandLine } from "./command-line.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);

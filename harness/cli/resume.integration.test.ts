@@ -2,9 +2,9 @@ import { appendFileSync, globSync, readFileSync, rmSync, writeFileSync } from "n
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { beforeEach, expect, test } from "vitest";
-import { commitChange } from "../../fixtures/git-project.ts";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { commitChange } from "../../fixtures/helpers/git-project.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 import { parseSuite } from "../analysis/judge/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine(["passes", "fails", "is-starved-outside"]);

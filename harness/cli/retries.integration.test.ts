@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 import { parseSuite } from "../analysis/judge/index.ts";
 
 const ONE_RETRY = ["--retries", "1"];

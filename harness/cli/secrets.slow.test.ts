@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, test, vi, type TestContext } from "vitest";
-import { startDrillbook } from "../../fixtures/live/drillbook-process.ts";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { programsOrSkip } from "../../fixtures/live/programs.ts";
-import { writeFilesIn } from "../../fixtures/sites/write-files.ts";
+import { startDrillbook } from "../../fixtures/helpers/live/drillbook-process.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { programsOrSkip } from "../../fixtures/helpers/live/programs.ts";
+import { writeFilesIn } from "../../fixtures/helpers/sites/write-files.ts";
 
 /** A step, a service, a check and the drill's own file each print a secret without its name. */
 const FILES = {

@@ -6,11 +6,11 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeEach, expect, test } from "vitest";
-import { FAKE_WORKER } from "../../fixtures/workers/command-line.ts";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import type { SmallDiskResult } from "../../fixtures/workers/on-small-disk.ts";
+import { FAKE_WORKER } from "../../fixtures/fakes/workers/command-line.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import type { SmallDiskResult } from "../../fixtures/fakes/workers/on-small-disk.ts";
 
-const PROGRAM = fileURLToPath(new URL("../../fixtures/workers/on-small-disk.ts", import.meta.url));
+const PROGRAM = fileURLToPath(new URL("../../fixtures/fakes/workers/on-small-disk.ts", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "drillbook-disk-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -1,8 +1,8 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 import { parseSuite, type SuiteResult } from "../analysis/judge/index.ts";
 
 const { drillbook, reports, reportDir, terminal } = setUpCommandLine(["passes", "refuses", "is-killed"]);

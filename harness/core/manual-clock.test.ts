@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { runToCompletion, manualClock } from "../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock } from "../../fixtures/fakes/in-memory/manual-clock.ts";
 
 /** A manual clock that always has a pending sleep. */
 function ticking(): ReturnType<typeof manualClock> {

@@ -1,7 +1,7 @@
 import { truncateSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { writeFiles } from "../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../fixtures/helpers/sites/write-files.ts";
 import { LIMITS } from "./limits.ts";
 import { decodeText, readScriptFile, readTextFile } from "./text-file.ts";
 

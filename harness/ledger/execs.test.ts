@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../fixtures/ledgers/build.ts";
+import { healthyLedger } from "../../fixtures/builders/ledgers/build.ts";
 import type { EntryOf, LedgerEntry } from "./entries.ts";
 import { withExecsInStarts } from "./execs.ts";
 

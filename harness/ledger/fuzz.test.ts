@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
-import { healthyLedger } from "../../fixtures/ledgers/build.ts";
+import { healthyLedger } from "../../fixtures/builders/ledgers/build.ts";
 import { DrillError } from "../core/index.ts";
 import { judge } from "../analysis/judge/index.ts";
 import { openLedger, readLedger, type Ledger } from "./index.ts";

@@ -15,8 +15,8 @@ import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import fc from "fast-check";
 import { afterAll, describe, expect, test } from "vitest";
-import { healthyLedger } from "../../fixtures/ledgers/build.ts";
-import { samplesOf } from "../../fixtures/ledgers/from-schema.ts";
+import { healthyLedger } from "../../fixtures/builders/ledgers/build.ts";
+import { samplesOf } from "../../fixtures/builders/ledgers/from-schema.ts";
 import { fileHash, DrillError, tryOr } from "../core/index.ts";
 import {
   appendToLedger,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../fixtures/ledgers/build.ts";
+import { healthyLedger } from "../../fixtures/builders/ledgers/build.ts";
 import { KnownSecrets } from "../core/index.ts";
 import { entriesOf, LEFT_OUT, RunFilter, type LedgerEntry, type StepEntry } from "./index.ts";
 

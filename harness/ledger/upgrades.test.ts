@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { recordingFile } from "../../fixtures/verdicts/recordings.ts";
+import { recordingFile } from "../../fixtures/suites/verdicts/recordings.ts";
 import { judge } from "../analysis/judge/index.ts";
 import { ledgerDigest, readLedger } from "./index.ts";
 import { upgradeLedger, type Upgrade } from "./upgrades.ts";

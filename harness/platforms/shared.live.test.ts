@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { programsOrSkip } from "../../fixtures/live/programs.ts";
-import { scratchRun } from "../../fixtures/machine/scratch-run.ts";
+import { programsOrSkip } from "../../fixtures/helpers/live/programs.ts";
+import { scratchRun } from "../../fixtures/helpers/machine/scratch-run.ts";
 import { machineOf } from "../sandbox/cluster/machine-of.ts";
 import { openProcessSubstrate } from "../sandbox/machine/index.ts";
 import { writeSiteFiles } from "./shared.ts";

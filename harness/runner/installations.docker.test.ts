@@ -2,10 +2,10 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, type TestContext } from "vitest";
-import { startDrillbook, type DrillbookProcess } from "../../fixtures/live/drillbook-process.ts";
-import { installedSiteFiles } from "../../fixtures/sites/installed-site.ts";
-import { writeRepository } from "../../fixtures/sites/run-project.ts";
-import { writeFiles } from "../../fixtures/sites/write-files.ts";
+import { startDrillbook, type DrillbookProcess } from "../../fixtures/helpers/live/drillbook-process.ts";
+import { installedSiteFiles } from "../../fixtures/helpers/sites/installed-site.ts";
+import { writeRepository } from "../../fixtures/helpers/sites/run-project.ts";
+import { writeFiles } from "../../fixtures/helpers/sites/write-files.ts";
 import { findEngine } from "../sandbox/programs/index.ts";
 
 /** The base image may have to be built first. */

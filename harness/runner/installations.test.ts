@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { assert, expect, onTestFinished, test, vi } from "vitest";
-import { writeFiles } from "../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../fixtures/helpers/sites/write-files.ts";
 import { Installations, type InstallClaim } from "./installations.ts";
 
 function openInstallations(): Installations {

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { FAKE_WORKER, setUpCommandLine } from "../../fixtures/workers/command-line.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { FAKE_WORKER, setUpCommandLine } from "../../fixtures/fakes/workers/command-line.ts";
 import { unique } from "../core/index.ts";
 import { runDrill } from "../index.ts";
 import type { CatalogueEntry } from "./load/catalogue.ts";

@@ -1,13 +1,13 @@
 /** Drills as users write them. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { verdictOf } from "../../fixtures/live/own-drill.ts";
-import { siteFiles } from "../../fixtures/sites/site-files.ts";
+import { verdictOf } from "../../fixtures/helpers/live/own-drill.ts";
+import { siteFiles } from "../../fixtures/helpers/sites/site-files.ts";
 
 const RESTORE_SCRIPT = `etcdutl snapshot restore /var/backups/etcd.db --data-dir /var/lib/etcd --name $(hostname) --initial-cluster $1 --initial-advertise-peer-urls $PEER_URL; chown -R etcd: /var/lib/etcd`;
 
 const COMPANY_FILES = {
-  "runbook.md": readFileSync(new URL("../../fixtures/runbooks/company.md", import.meta.url), "utf8"),
+  "runbook.md": readFileSync(new URL("../../fixtures/data/runbooks/company.md", import.meta.url), "utf8"),
   ...siteFiles({ members: 3, files: { "/opt/restore.sh": RESTORE_SCRIPT } }),
   "runbook.plan.yaml": `runbook: runbook.md
 variables: [ETCDCTL_CERT, ETCDCTL_KEY]

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { verdictOf } from "../../fixtures/live/own-drill.ts";
-import { siteFiles } from "../../fixtures/sites/site-files.ts";
+import { verdictOf } from "../../fixtures/helpers/live/own-drill.ts";
+import { siteFiles } from "../../fixtures/helpers/sites/site-files.ts";
 
 /** Restores an earlier backup without a revision bump. Only a script that the runbook calls uses sudo. */
 const PLAIN_RESTORE = {

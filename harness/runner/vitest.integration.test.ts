@@ -5,11 +5,11 @@ import { fileURLToPath } from "node:url";
 import { stripVTControlCharacters } from "node:util";
 import { execa } from "execa";
 import { beforeEach, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../fixtures/live/hosts.ts";
-import { capturedTerminal } from "../../fixtures/workers/captured-terminal.ts";
+import { skipWithoutMachines } from "../../fixtures/helpers/live/hosts.ts";
+import { capturedTerminal } from "../../fixtures/fakes/workers/captured-terminal.ts";
 
 const VITEST = fileURLToPath(new URL("../../node_modules/vitest/vitest.mjs", import.meta.url));
-const CONFIG = fileURLToPath(new URL("../../fixtures/workers/vitest.config.ts", import.meta.url));
+const CONFIG = fileURLToPath(new URL("../../fixtures/fakes/workers/vitest.config.ts", import.meta.url));
 const GREEN = "\u001B[32m✓";
 const RED = "\u001B[31m×";
 const SKIPPED = "\u001B[2m\u001B[90m↓";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { MemberStatus, StoredLog } from "../../harness/ledger/index.ts";
-import { unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { unreachableStatus } from "../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { goodAndBehindRoles, type CopySourceStrategy } from "./roles.ts";
 
 /** A stopped node with this end of its log. `named` is the highest number in its file names. */

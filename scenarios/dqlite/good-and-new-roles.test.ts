@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { MemberStatus } from "../../harness/ledger/index.ts";
-import { healthyStatus, unreachableStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus, unreachableStatus } from "../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { goodAndNewRoles } from "./roles.ts";
 
 const withStore = (status: MemberStatus): MemberStatus => ({

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyStatus } from "../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus } from "../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { laggingAndHealthyRoles } from "./roles.ts";
 
 test("binds failed to the shortest log if all members answer", () => {

@@ -2,9 +2,9 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { describe, expect, test, vi } from "vitest";
-import { platformProgramsOrSkip } from "../../fixtures/live/programs.ts";
-import { runBlock } from "../../fixtures/machine/contract/under-test.ts";
-import { scratchRun } from "../../fixtures/machine/scratch-run.ts";
+import { platformProgramsOrSkip } from "../../fixtures/helpers/live/programs.ts";
+import { runBlock } from "../../fixtures/contracts/machine/under-test.ts";
+import { scratchRun } from "../../fixtures/helpers/machine/scratch-run.ts";
 import { startCluster } from "../../harness/sandbox/cluster/index.ts";
 import { messageOf } from "../../harness/core/index.ts";
 import { SUBSTRATES } from "../../harness/sandbox/machine/index.ts";

@@ -1,8 +1,8 @@
 /** Renders docs/reference/accuracy.md. */
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { RUNBOOKS } from "../../fixtures/accuracy/runbooks.ts";
-import { hasRightOutcome, type Score } from "../../fixtures/accuracy/score.ts";
+import { RUNBOOKS } from "../../fixtures/suites/accuracy/runbooks.ts";
+import { hasRightOutcome, type Score } from "../../fixtures/suites/accuracy/score.ts";
 import { table } from "../generate-docs/reference.ts";
 
 export const PAGE_FILE: string = join(import.meta.dirname, "../../docs/reference/accuracy.md");

@@ -5,7 +5,7 @@
 import { symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { execa } from "execa";
-import { runbookAt } from "../../fixtures/in-memory/runbook.ts";
+import { runbookAt } from "../../fixtures/fakes/in-memory/runbook.ts";
 import { etcdctlEnvironment } from "../../harness/platforms/etcd/layout.ts";
 import { resolvePrograms } from "../../harness/sandbox/programs/index.ts";
 import {

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { execa, execaNode } from "execa";
-import { startLoneEtcd } from "../../fixtures/live/lone-etcd.ts";
+import { startLoneEtcd } from "../../fixtures/helpers/live/lone-etcd.ts";
 import { resolvePrograms } from "../../harness/sandbox/programs/index.ts";
 import { measureRounds, median, resultRow } from "./figures.ts";
 

@@ -3,7 +3,7 @@ import { createWriteStream } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { execaNode } from "execa";
-import { longLedger } from "../../fixtures/ledgers/long.ts";
+import { longLedger } from "../../fixtures/builders/ledgers/long.ts";
 import { resultRow, median, measureRounds } from "./figures.ts";
 import type { JudgeReport } from "./judge-worker.ts";
 

@@ -1,5 +1,5 @@
 /** Compares the time until a drill's fault on kind with a bare `kind create cluster --wait` of the same shape. */
-import { scratchRun } from "../../fixtures/machine/scratch-run.ts";
+import { scratchRun } from "../../fixtures/helpers/machine/scratch-run.ts";
 import { runDrill, type Reporter } from "../../harness/index.ts";
 import { removeRunResources, type EngineAddress } from "../../harness/sandbox/machine/containers/engine.ts";
 import { makeRunNetwork } from "../../harness/sandbox/machine/containers/run-network.ts";

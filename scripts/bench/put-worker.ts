@@ -1,10 +1,10 @@
 /**
  * `node put-worker.ts JSON`: sends puts to etcd, hashing and recording them as a drill does. Prints a PutReport.
- * Each connection sends its next put as soon as the previous one is answered, as in fixtures/k6/puts.js.
+ * Each connection sends its next put as soon as the previous one is answered, as in fixtures/data/k6/puts.js.
  */
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { HEADER } from "../../fixtures/ledgers/header.ts";
+import { HEADER } from "../../fixtures/builders/ledgers/header.ts";
 import { openLedger, type OperationEntry } from "../../harness/ledger/index.ts";
 import { hashValue } from "../../harness/sandbox/store/index.ts";
 import { connectToN1 } from "./member-folder.ts";

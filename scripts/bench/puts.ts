@@ -12,7 +12,7 @@ import type { PutOptions, PutReport } from "./put-worker.ts";
 /** The number of connections, enough to saturate one etcd member on a small host. */
 const CONNECTIONS = 16;
 const WORKER_PATH = fileURLToPath(new URL("put-worker.ts", import.meta.url));
-const K6_SCRIPT = fileURLToPath(new URL("../../fixtures/k6/puts.js", import.meta.url));
+const K6_SCRIPT = fileURLToPath(new URL("../../fixtures/data/k6/puts.js", import.meta.url));
 
 /** Measures how fast the ledger appends under load. */
 export async function benchAppend(folder: string, rounds: number): Promise<readonly string[]> {

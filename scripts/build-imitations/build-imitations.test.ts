@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
-import { engineOf, fakeEngine, type FakeEngine } from "../../fixtures/tools/fake-engine.ts";
+import { engineOf, fakeEngine, type FakeEngine } from "../../fixtures/fakes/tools/fake-engine.ts";
 import { BASE_IMAGE } from "../../harness/sandbox/programs/index.ts";
 import { LOAD_BALANCER_IMAGE, officialNodeImage } from "../../harness/sandbox/programs/kind-versions.ts";
 import { neededImages } from "./needed-images.ts";

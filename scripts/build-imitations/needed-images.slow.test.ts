@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { programsOrSkip } from "../../fixtures/live/programs.ts";
+import { programsOrSkip } from "../../fixtures/helpers/live/programs.ts";
 import { neededImages } from "./needed-images.ts";
 import { recipeOf } from "./recipes.ts";
 

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { fakeMachine, type FakeMachine } from "../../fixtures/tools/fake-machine.ts";
+import { fakeMachine, type FakeMachine } from "../../fixtures/fakes/tools/fake-machine.ts";
 import type { KernelFolders } from "./group.ts";
 import { privateProgramsFolder, whyEngineUnavailable } from "./programs.ts";
 

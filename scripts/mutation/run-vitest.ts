@@ -37,7 +37,7 @@ export async function runVitest(
   const plugin: Plugin = { name: "mutants", enforce: "pre", load: (path) => replacements.get(path) };
   const test = {
     include: [...testFiles, TRY_MUTANTS],
-    setupFiles: ["fixtures/property-seed.ts", join(import.meta.dirname, "record-tests.ts")],
+    setupFiles: ["fixtures/helpers/vitest/property-seed.ts", join(import.meta.dirname, "record-tests.ts")],
     provide: { mutation: plan },
     // The cache does not know which mutants a module has.
     fsModuleCache: false,

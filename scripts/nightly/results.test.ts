@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sampleResult } from "../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../fixtures/builders/reports/hand-made-result.ts";
 import type { Outcome } from "../../harness/core/index.ts";
 import { judgeSuite, runRecord, type RunRecord } from "../../harness/analysis/judge/index.ts";
 import { exitCodeOfNight, resultOfDrill, tallyOf, withResult, type Result } from "./results.ts";

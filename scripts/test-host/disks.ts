@@ -12,7 +12,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { execa } from "execa";
-import { examplesOf, ROOT } from "../../fixtures/live/user-project.ts";
+import { examplesOf, ROOT } from "../../fixtures/helpers/live/user-project.ts";
 import { ensureCachedFolder } from "../../harness/sandbox/programs/cache.ts";
 import { BASE_IMAGE, buildOnlineImage, ensureImagePulled, imageId } from "../../harness/sandbox/programs/docker.ts";
 import { outputOf, type DockerEngine } from "../../harness/sandbox/programs/index.ts";

@@ -1,6 +1,6 @@
 /** What the test host can run by name. A job is a Bash script that root runs in a copy of the clone. */
 import { readFileSync } from "node:fs";
-import { commandToFillInPlan, examplesOf } from "../../fixtures/live/user-project.ts";
+import { commandToFillInPlan, examplesOf } from "../../fixtures/helpers/live/user-project.ts";
 import { shellQuote } from "../../harness/core/index.ts";
 
 /** @param kubernetes the version of kind's nodes. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { unitState } from "../../../fixtures/ledgers/unit-state.ts";
+import { unitState } from "../../../fixtures/builders/ledgers/unit-state.ts";
 import type { EntryOf, UnitState } from "../../ledger/index.ts";
 import {
   hasUnitsToReboot,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { fileChange, fileState } from "../../../fixtures/ledgers/file-entries.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { fileChange, fileState } from "../../../fixtures/builders/ledgers/file-entries.ts";
 import { entriesOf, type EntryOf, type Ledger, type LedgerEntry, type StepEntry } from "../../ledger/index.ts";
 import type { ComparedMachine } from "./differences/difference.ts";
 import { untestedChanges } from "./differences/system-files.ts";

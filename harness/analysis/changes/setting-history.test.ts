@@ -1,6 +1,6 @@
 import { assert, expect, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { fileChange, fileState } from "../../../fixtures/ledgers/file-entries.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { fileChange, fileState } from "../../../fixtures/builders/ledgers/file-entries.ts";
 import { entriesOf, type EntryOf, type LedgerEntry } from "../../ledger/index.ts";
 import { stepsThatSet, type MemberState, type MemberSettings } from "./index.ts";
 

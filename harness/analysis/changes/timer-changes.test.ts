@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { mapEntries, withEntries } from "../../../fixtures/ledgers/build.ts";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { mapEntries, withEntries } from "../../../fixtures/builders/ledgers/build.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import { entriesOf, type EntryOf, type Ledger, type LedgerEntry } from "../../ledger/index.ts";
 import { judge } from "../judge/index.ts";
 import { fileChanges } from "./file-changes.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { unitState } from "../../../fixtures/ledgers/unit-state.ts";
+import { unitState } from "../../../fixtures/builders/ledgers/unit-state.ts";
 import type { UnitState } from "../../ledger/index.ts";
 import { classifyUnits, hasUnitEnded, type ListedUnits } from "./unit-states.ts";
 

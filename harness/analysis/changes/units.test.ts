@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { fileChange, fileState } from "../../../fixtures/ledgers/file-entries.ts";
+import { fileChange, fileState } from "../../../fixtures/builders/ledgers/file-entries.ts";
 import type { FileChange } from "./file-changes.ts";
 import { isUnitFile } from "./units.ts";
 

@@ -1,7 +1,7 @@
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { patchEntries } from "../../../fixtures/ledgers/edit.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { patchEntries } from "../../../fixtures/builders/ledgers/edit.ts";
 import { judge } from "../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { renderComment, sectionOfComparison } from "./comment.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { result } from "../../../fixtures/reports/timed-results.ts";
+import { result } from "../../../fixtures/builders/reports/timed-results.ts";
 import type { Outcome } from "../../core/index.ts";
 import { compareOutcomes } from "./compare.ts";
 import type { ComparedRun, PartialPair } from "./run-pair.ts";

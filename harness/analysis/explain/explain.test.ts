@@ -1,8 +1,8 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
-import { filtered } from "../../../fixtures/ledgers/filtered.ts";
-import { readRecording, recordingFile } from "../../../fixtures/verdicts/recordings.ts";
+import { filtered } from "../../../fixtures/builders/ledgers/filtered.ts";
+import { readRecording, recordingFile } from "../../../fixtures/suites/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import { entriesOf, readLedger, type Ledger, type LedgerEntry } from "../../ledger/index.ts";
 import { describeHowToRecover, proseOf, renderCause, renderVerdict, runReport } from "../report/index.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { PASSED, times } from "../../../fixtures/reports/timed-results.ts";
+import { PASSED, times } from "../../../fixtures/builders/reports/timed-results.ts";
 import { runRecord, unstartedRun, type RunRecord } from "../judge/index.ts";
 import { runsNeeded } from "../rto/index.ts";
 import { renderAnswerMarkdown, renderAnswerText } from "./answer-text.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { PASSED, times } from "../../../fixtures/reports/timed-results.ts";
-import { sixtyNights } from "../../../fixtures/reports/nights.ts";
+import { PASSED, times } from "../../../fixtures/builders/reports/timed-results.ts";
+import { sixtyNights } from "../../../fixtures/builders/reports/nights.ts";
 import { seededRandom } from "../../core/index.ts";
 import { runRecord, type RunRecord } from "../judge/index.ts";
 import { answerOf, DEFAULT_MAX_AGE_MS } from "./answer.ts";

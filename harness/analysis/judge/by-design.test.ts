@@ -6,9 +6,9 @@ import {
   healthyLedger,
   withoutReadBackKeys,
   withSpec,
-} from "../../../fixtures/ledgers/build.ts";
-import { findingOf } from "../../../fixtures/ledgers/planted.ts";
-import { withRollbackTo } from "../../../fixtures/ledgers/rolled-back.ts";
+} from "../../../fixtures/builders/ledgers/build.ts";
+import { findingOf } from "../../../fixtures/builders/ledgers/planted.ts";
+import { withRollbackTo } from "../../../fixtures/builders/ledgers/rolled-back.ts";
 import type { Ledger, OperationEntry } from "../../ledger/index.ts";
 import { judge } from "./index.ts";
 

@@ -1,4 +1,4 @@
-/** Types and result helpers for the checks in checks/. fixtures/mutants plants a bug for each check to catch. */
+/** Types and result helpers for the checks in checks/. fixtures/suites/mutants plants a bug for each check to catch. */
 import type { CheckId, CheckSpec, ControlSpec, PromisedService, StoreFeature } from "../../ledger/index.ts";
 import type { Span } from "../measure/index.ts";
 import type { Evidence } from "./evidence.ts";

@@ -10,7 +10,7 @@ import { possibleDelayMs } from "./excuses/noise.ts";
 
 /**
  * The exceptions: once this phase has begun, no later entry can undo a failure of these checks. Any other check can fail
- * only a run that has reached its end. fixtures/verdicts/cut-off.integration.test.ts tests this table on the recordings.
+ * only a run that has reached its end. fixtures/suites/verdicts/cut-off.integration.test.ts tests this table on the recordings.
  */
 const FINAL_FROM_PHASE: Readonly<Partial<Record<Phase, readonly CheckId[]>>> = {
   preflight: [

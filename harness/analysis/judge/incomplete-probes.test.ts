@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { AT, entriesOf, healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { patchStatuses } from "../../../fixtures/ledgers/edit.ts";
+import { AT, entriesOf, healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { patchStatuses } from "../../../fixtures/builders/ledgers/edit.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { judge } from "./judge.ts";
 import { mayRetry } from "./summaries/retries.ts";

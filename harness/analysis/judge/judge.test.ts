@@ -10,8 +10,8 @@ import {
   without,
   withEntries,
   withSpec,
-} from "../../../fixtures/ledgers/build.ts";
-import { withRollbackTo } from "../../../fixtures/ledgers/rolled-back.ts";
+} from "../../../fixtures/builders/ledgers/build.ts";
+import { withRollbackTo } from "../../../fixtures/builders/ledgers/rolled-back.ts";
 import { type CheckSpec, type StoredKey, type Ledger, type OperationEntry } from "../../ledger/index.ts";
 import { judge, lostKeysText, parseResult, serializeResult } from "./index.ts";
 

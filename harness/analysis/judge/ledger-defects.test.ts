@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { mapEntries, entriesOf, healthyLedger, withEntries } from "../../../fixtures/ledgers/build.ts";
+import { mapEntries, entriesOf, healthyLedger, withEntries } from "../../../fixtures/builders/ledgers/build.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { judge, runRecord } from "./index.ts";
 

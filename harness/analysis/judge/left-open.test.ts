@@ -1,7 +1,7 @@
 /** Tests which inconclusive checks an expected failure explains, so that no other defect can hide behind it. */
 import { describe, expect, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { mapEntries, entriesOf, withReadBackKeys, without } from "../../../fixtures/ledgers/edit.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { mapEntries, entriesOf, withReadBackKeys, without } from "../../../fixtures/builders/ledgers/edit.ts";
 import {
   newClusterIdAfterRestartLedger,
   withExpectedFailures,
@@ -16,9 +16,9 @@ import {
   withWatchRefused,
   withoutOldDataAndUpgrade,
   noMemberWritesLedger,
-} from "../../../fixtures/ledgers/expected-failures.ts";
-import { AT } from "../../../fixtures/ledgers/world.ts";
-import { MUTANTS } from "../../../fixtures/mutants/index.ts";
+} from "../../../fixtures/builders/ledgers/expected-failures.ts";
+import { AT } from "../../../fixtures/builders/ledgers/world.ts";
+import { MUTANTS } from "../../../fixtures/suites/mutants/index.ts";
 import {
   DATABASE_CORRUPT,
   HARNESS_STALLED,

@@ -6,7 +6,7 @@ import {
   RUNBOOK_RECORD,
   withEntries,
   withSpec,
-} from "../../../fixtures/ledgers/build.ts";
+} from "../../../fixtures/builders/ledgers/build.ts";
 import { withCorrections, type InterventionChoice, type Ledger } from "../../ledger/index.ts";
 import { renderJunit } from "../report/junit.ts";
 import { renderVerdict, runReport } from "../report/index.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { AT, mapEntries, withEntries, withSpec } from "../../../fixtures/ledgers/build.ts";
-import { findingOf } from "../../../fixtures/ledgers/planted.ts";
-import { ledgerWithApplication, type Story } from "../../../fixtures/ledgers/with-application.ts";
+import { AT, mapEntries, withEntries, withSpec } from "../../../fixtures/builders/ledgers/build.ts";
+import { findingOf } from "../../../fixtures/builders/ledgers/planted.ts";
+import { ledgerWithApplication, type Story } from "../../../fixtures/builders/ledgers/with-application.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { runReport } from "../report/index.ts";
 import { judge } from "./index.ts";

@@ -1,6 +1,6 @@
 /** Interference excuses only the failures that it can have caused, and some runs prove too little for a pass. */
 import { expect, test } from "vitest";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import {
   AT,
   healthyLedger,
@@ -11,13 +11,13 @@ import {
   withEntries,
   withFailedProbes,
   withSpec,
-} from "../../../fixtures/ledgers/build.ts";
-import { noRecoveryLedger } from "../../../fixtures/ledgers/controls.ts";
-import { fileChange } from "../../../fixtures/ledgers/file-entries.ts";
-import { MEMBER_ENTRY_SAMPLES } from "../../../fixtures/ledgers/member-entries.ts";
-import { findingOf } from "../../../fixtures/ledgers/planted.ts";
-import { MUTANTS } from "../../../fixtures/mutants/index.ts";
-import { CHECK_IDS, baselineLedger } from "../../../fixtures/mutants/matrix.ts";
+} from "../../../fixtures/builders/ledgers/build.ts";
+import { noRecoveryLedger } from "../../../fixtures/builders/ledgers/controls.ts";
+import { fileChange } from "../../../fixtures/builders/ledgers/file-entries.ts";
+import { MEMBER_ENTRY_SAMPLES } from "../../../fixtures/builders/ledgers/member-entries.ts";
+import { findingOf } from "../../../fixtures/builders/ledgers/planted.ts";
+import { MUTANTS } from "../../../fixtures/suites/mutants/index.ts";
+import { CHECK_IDS, baselineLedger } from "../../../fixtures/suites/mutants/matrix.ts";
 import type {
   EntryOf,
   Ledger,

@@ -7,9 +7,9 @@ import {
   withEntries,
   without,
   withSpec,
-} from "../../../fixtures/ledgers/build.ts";
-import { fileChange } from "../../../fixtures/ledgers/file-entries.ts";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+} from "../../../fixtures/builders/ledgers/build.ts";
+import { fileChange } from "../../../fixtures/builders/ledgers/file-entries.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { proven } from "./check.ts";
 import { evidenceOf } from "./evidence.ts";

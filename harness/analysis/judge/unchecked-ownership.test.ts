@@ -1,7 +1,7 @@
 /** Judges runs that were recorded with several users, as if their machines had had only root. */
 import { expect, test } from "vitest";
-import { mapEntries, withEntries } from "../../../fixtures/ledgers/edit.ts";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { mapEntries, withEntries } from "../../../fixtures/builders/ledgers/edit.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import type { EntryOf, Ledger } from "../../ledger/index.ts";
 import { judge } from "./index.ts";
 

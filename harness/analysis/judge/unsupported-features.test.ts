@@ -1,16 +1,16 @@
 /** Tests a store without revisions, and features that are wrongly declared unsupported. */
 import { describe, expect, test } from "vitest";
-import { AT, mapEntries, entriesOf, healthyLedger, NODES, without, withSpec } from "../../../fixtures/ledgers/build.ts";
-import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../../fixtures/ledgers/edit.ts";
+import { AT, mapEntries, entriesOf, healthyLedger, NODES, without, withSpec } from "../../../fixtures/builders/ledgers/build.ts";
+import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../../fixtures/builders/ledgers/edit.ts";
 import {
   registerPlantedBugTests,
   findingOf,
   findingText,
   type PlantedBugCase,
-} from "../../../fixtures/ledgers/planted.ts";
-import { UNSUPPORTED, ledgerWithoutRevisions } from "../../../fixtures/ledgers/without-revisions.ts";
-import { MUTANTS } from "../../../fixtures/mutants/index.ts";
-import type { Mutant } from "../../../fixtures/mutants/mutant.ts";
+} from "../../../fixtures/builders/ledgers/planted.ts";
+import { UNSUPPORTED, ledgerWithoutRevisions } from "../../../fixtures/builders/ledgers/without-revisions.ts";
+import { MUTANTS } from "../../../fixtures/suites/mutants/index.ts";
+import type { Mutant } from "../../../fixtures/suites/mutants/mutant.ts";
 import type { CheckId, StoredKey, Ledger, LedgerEntry, OperationEntry, StoreFeature } from "../../ledger/index.ts";
 import { evidenceOf } from "./evidence.ts";
 import { CHECKS, judge } from "./index.ts";

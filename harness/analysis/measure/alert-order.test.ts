@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import { alertRule } from "./index.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { entriesOf, healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { peerUrl } from "../../../fixtures/ledgers/header.ts";
+import { entriesOf, healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { peerUrl } from "../../../fixtures/builders/ledgers/header.ts";
 import type { ClusterProbeEntry, DrillSpec, LedgerEntry } from "../../ledger/index.ts";
 import { alertRule } from "./alert.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { mapEntries, healthyLedger, NODES, without } from "../../../fixtures/ledgers/build.ts";
+import { mapEntries, healthyLedger, NODES, without } from "../../../fixtures/builders/ledgers/build.ts";
 import { HARNESS_STALLED } from "../../ledger/index.ts";
 import { longestProbeGapMs } from "./index.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import type { ClusterProbeEntry, ListedMember, MemberStatus } from "../../ledger/index.ts";
 import { authenticationChange, clusterChangesBetween, leaderIn } from "./cluster-differences.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { entriesOf, healthyLedger, NODES } from "../../../fixtures/ledgers/build.ts";
+import { entriesOf, healthyLedger, NODES } from "../../../fixtures/builders/ledgers/build.ts";
 import type { ClusterProbeEntry, ListedMember, MemberStatus } from "../../ledger/index.ts";
 import { clusterProblems, hashesAreComparable, missingFields } from "./cluster.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { entriesOf, healthyLedger } from "../../../fixtures/ledgers/build.ts";
+import { entriesOf, healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
 import type { LedgerEntry } from "../../ledger/index.ts";
 import { applicationWritesOf, measureDowntime } from "./downtime.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { statusAt, unreachableNodeStatus } from "../../../fixtures/ledgers/world.ts";
+import { statusAt, unreachableNodeStatus } from "../../../fixtures/builders/ledgers/world.ts";
 import type { MemberStatus } from "../../ledger/index.ts";
 import { isRejectionFinal } from "./final-rejection.ts";
 

@@ -7,9 +7,9 @@ import {
   patchEntries,
   withEntries,
   without,
-} from "../../../fixtures/ledgers/build.ts";
-import { fileChange, fileState } from "../../../fixtures/ledgers/file-entries.ts";
-import { MEMBER_ENTRY_SAMPLES } from "../../../fixtures/ledgers/member-entries.ts";
+} from "../../../fixtures/builders/ledgers/build.ts";
+import { fileChange, fileState } from "../../../fixtures/builders/ledgers/file-entries.ts";
+import { MEMBER_ENTRY_SAMPLES } from "../../../fixtures/builders/ledgers/member-entries.ts";
 import type { EntryOf, Ledger, LedgerEntry } from "../../ledger/index.ts";
 import { lastChangeOf, measureRecovery } from "./index.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { entriesOf, healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { clientUrl, NODES, peerUrl } from "../../../fixtures/ledgers/header.ts";
+import { entriesOf, healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { clientUrl, NODES, peerUrl } from "../../../fixtures/builders/ledgers/header.ts";
 import type { ClusterProbeEntry, LedgerEntry, ListedMember, MemberStatus } from "../../ledger/index.ts";
 import { clusterProblems } from "./cluster.ts";
 import { memberNodes, type NodeInfo } from "./cluster.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger, processExited, processStarted } from "../../../fixtures/ledgers/build.ts";
+import { healthyLedger, processExited, processStarted } from "../../../fixtures/builders/ledgers/build.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import {
   lastFullStopMs,

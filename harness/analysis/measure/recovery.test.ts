@@ -11,9 +11,9 @@ import {
   without,
   withEntries,
   withSpec,
-} from "../../../fixtures/ledgers/build.ts";
-import { ledgerWithApplication } from "../../../fixtures/ledgers/with-application.ts";
-import { RECOVERY_STEPS } from "../../../fixtures/ledgers/world.ts";
+} from "../../../fixtures/builders/ledgers/build.ts";
+import { ledgerWithApplication } from "../../../fixtures/builders/ledgers/with-application.ts";
+import { RECOVERY_STEPS } from "../../../fixtures/builders/ledgers/world.ts";
 import type { Ledger, LedgerEntry, OperationEntry } from "../../ledger/index.ts";
 import { loopLag, measureRecovery, type Timeline } from "./index.ts";
 import { firstFailureAtMs as firstFailureIn } from "./recovery.ts";

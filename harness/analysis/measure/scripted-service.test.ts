@@ -5,16 +5,16 @@
  */
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
-import { HEADER, sortedByTime } from "../../../fixtures/ledgers/build.ts";
+import { HEADER, sortedByTime } from "../../../fixtures/builders/ledgers/build.ts";
 import { seededRandom } from "../../core/index.ts";
-import { manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { manualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../../ledger/index.ts";
 import {
   ACKNOWLEDGED,
   fakeCluster,
   healthyStatus,
   unreachableStatus,
-} from "../../../fixtures/in-memory/fake-cluster.ts";
+} from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { startProbes } from "../../sandbox/store/index.ts";
 import { measureRecovery } from "./index.ts";
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { entriesOf, healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { peerUrl } from "../../../fixtures/ledgers/header.ts";
+import { entriesOf, healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { peerUrl } from "../../../fixtures/builders/ledgers/header.ts";
 import { HARNESS_STALLED, type ClusterProbeEntry, type LedgerEntry, type MemberStatus } from "../../ledger/index.ts";
 import { steadyTracker, type SteadySpec, type SteadyTracker } from "./steady.ts";
 

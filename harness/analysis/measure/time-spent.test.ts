@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { AT, cutAt, healthyLedger, without } from "../../../fixtures/ledgers/build.ts";
+import { AT, cutAt, healthyLedger, without } from "../../../fixtures/builders/ledgers/build.ts";
 import type { LedgerEntry } from "../../ledger/index.ts";
 import { measureRecovery, timeSpent } from "./index.ts";
 

@@ -1,8 +1,8 @@
 import { InMemoryWriter } from "allure-js-commons/sdk/reporter";
 import { expect, test } from "vitest";
-import { mapEntries, healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
-import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/reports/hostile.ts";
+import { mapEntries, healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { sampleResult } from "../../../fixtures/builders/reports/hand-made-result.ts";
+import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/builders/reports/hostile.ts";
 import type { DrillResult } from "../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { addRunToAllure, ALLURE_CATEGORIES, allureTestWithOutcome } from "./allure.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { AT, cutAt, mapEntries, withEntries, withSpec } from "../../../fixtures/ledgers/build.ts";
-import { ledgerWithApplication } from "../../../fixtures/ledgers/with-application.ts";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { AT, cutAt, mapEntries, withEntries, withSpec } from "../../../fixtures/builders/ledgers/build.ts";
+import { ledgerWithApplication } from "../../../fixtures/builders/ledgers/with-application.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { runReport } from "./run-report.ts";

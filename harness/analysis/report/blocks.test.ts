@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { mapEntries, withSpec } from "../../../fixtures/ledgers/build.ts";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { mapEntries, withSpec } from "../../../fixtures/builders/ledgers/build.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import { judge, type DrillResult, type Promises } from "../judge/index.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { renderJunit } from "./junit.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { fileChange, fileState } from "../../../fixtures/ledgers/file-entries.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { fileChange, fileState } from "../../../fixtures/builders/ledgers/file-entries.ts";
 import { judge, parseResult, serializeResult } from "../judge/index.ts";
 import { entriesOf, type LedgerEntry } from "../../ledger/index.ts";
 import { diffOfSteps, lastingChanges } from "./changes.ts";

@@ -1,7 +1,7 @@
 /** Follows a plan's commands and hosts into the report. */
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
 import { entriesOf, hostName, type Ledger, type StepEntry } from "../../ledger/index.ts";
 import { resolvePlan, runbookFromPlan, type RunEnv } from "../../runbook/index.ts";
 import { judge } from "../judge/index.ts";

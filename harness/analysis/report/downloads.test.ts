@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger, withEntries } from "../../../fixtures/ledgers/build.ts";
+import { healthyLedger, withEntries } from "../../../fixtures/builders/ledgers/build.ts";
 import type { EntryOf } from "../../ledger/index.ts";
 import { judge } from "../judge/index.ts";
 import { renderPage } from "./html/page.ts";

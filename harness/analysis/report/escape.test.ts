@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { HOSTILE_STRINGS } from "../../../fixtures/reports/hostile.ts";
+import { HOSTILE_STRINGS } from "../../../fixtures/builders/reports/hostile.ts";
 import { keepFirstChars, keepLastChars, escapeControls, escapeLine, escapeOutput } from "./escape.ts";
 
 const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/u;

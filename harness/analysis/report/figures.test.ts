@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import { renderVerdict, runReport } from "./index.ts";
 

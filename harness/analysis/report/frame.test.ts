@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
 import { judge, type Cause } from "../judge/index.ts";
 import { entriesOf, type StepEntry } from "../../ledger/index.ts";
 import { frameOf } from "./frame.ts";

@@ -3,9 +3,9 @@ import { expect, test } from "vitest";
 import type { DrillResult, Finding } from "../judge/index.ts";
 import { renderJunit } from "./junit.ts";
 import { runReport } from "./run-report.ts";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
-import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/reports/hostile.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { sampleResult } from "../../../fixtures/builders/reports/hand-made-result.ts";
+import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/builders/reports/hostile.ts";
 import { escapeControls, escapeLine } from "./escape.ts";
 
 interface Case {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { AT, healthyLedger, mapEntries, withEntries } from "../../../fixtures/ledgers/build.ts";
-import { without, withSpec } from "../../../fixtures/ledgers/edit.ts";
-import { MUTANTS } from "../../../fixtures/mutants/index.ts";
-import { baselineLedger } from "../../../fixtures/mutants/matrix.ts";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { AT, healthyLedger, mapEntries, withEntries } from "../../../fixtures/builders/ledgers/build.ts";
+import { without, withSpec } from "../../../fixtures/builders/ledgers/edit.ts";
+import { MUTANTS } from "../../../fixtures/suites/mutants/index.ts";
+import { baselineLedger } from "../../../fixtures/suites/mutants/matrix.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import { judge } from "../judge/index.ts";
 import type { Ledger, LedgerEntry } from "../../ledger/index.ts";
 import { limitsOfPass } from "./limits.ts";

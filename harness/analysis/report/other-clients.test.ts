@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { AT, healthyLedger, mapEntries } from "../../../fixtures/ledgers/build.ts";
-import { withEntries } from "../../../fixtures/ledgers/edit.ts";
-import { filtered, outcomesOf } from "../../../fixtures/ledgers/filtered.ts";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { AT, healthyLedger, mapEntries } from "../../../fixtures/builders/ledgers/build.ts";
+import { withEntries } from "../../../fixtures/builders/ledgers/edit.ts";
+import { filtered, outcomesOf } from "../../../fixtures/builders/ledgers/filtered.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { judge } from "../judge/index.ts";
 import { renderVerdict, runReport } from "./index.ts";

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
-import { AT, mapEntries, healthyLedger, without } from "../../../fixtures/ledgers/build.ts";
-import { ledgerWithLoad } from "../../../fixtures/ledgers/with-load.ts";
-import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
+import { AT, mapEntries, healthyLedger, without } from "../../../fixtures/builders/ledgers/build.ts";
+import { ledgerWithLoad } from "../../../fixtures/builders/ledgers/with-load.ts";
+import { sampleResult } from "../../../fixtures/builders/reports/hand-made-result.ts";
 import { judge, type DrillResult, type Finding, type WriteTotals } from "../judge/index.ts";
 import type { Fact } from "./facts.ts";
 import { count, toSentence } from "./format.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
 import type { DrillSpec, EntryOf } from "../../ledger/index.ts";
 import { judge } from "../judge/index.ts";
 import { caveatsOf } from "./caveats.ts";

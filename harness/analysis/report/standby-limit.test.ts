@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { KUBERNETES_CHECK_MUTANTS } from "../../../fixtures/mutants/kubernetes.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { KUBERNETES_CHECK_MUTANTS } from "../../../fixtures/suites/mutants/kubernetes.ts";
 import type { Ledger } from "../../ledger/index.ts";
 import { judge } from "../judge/index.ts";
 import { limitsOfPass } from "./limits.ts";

@@ -1,9 +1,9 @@
 import type { Nodes } from "mdast";
 import { fromMarkdown } from "mdast-util-from-markdown";
 import { expect, test } from "vitest";
-import { mapEntries, healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
-import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/reports/hostile.ts";
+import { mapEntries, healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { sampleResult } from "../../../fixtures/builders/reports/hand-made-result.ts";
+import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/builders/reports/hostile.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { runReport } from "./run-report.ts";
 import { renderSummary } from "./summary.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { AT, healthyLedger, mapEntries } from "../../../fixtures/ledgers/build.ts";
+import { AT, healthyLedger, mapEntries } from "../../../fixtures/builders/ledgers/build.ts";
 import { judge } from "../judge/index.ts";
 import { describeTermRollback } from "./term-rollback.ts";
 

@@ -1,9 +1,9 @@
 import { stripVTControlCharacters } from "node:util";
 import { expect, test } from "vitest";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
-import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
-import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/reports/hostile.ts";
-import { AT, cutAt, mapEntries, healthyLedger, withEntries } from "../../../fixtures/ledgers/build.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
+import { sampleResult } from "../../../fixtures/builders/reports/hand-made-result.ts";
+import { HOSTILE_STRINGS, withHostileText } from "../../../fixtures/builders/reports/hostile.ts";
+import { AT, cutAt, mapEntries, healthyLedger, withEntries } from "../../../fixtures/builders/ledgers/build.ts";
 import { judge, type DrillResult, type Finding } from "../judge/index.ts";
 import type { RestartEntry, StepEntry } from "../../ledger/index.ts";
 import { runReport } from "./run-report.ts";

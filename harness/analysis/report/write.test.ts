@@ -2,12 +2,12 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
 import { renderJunit } from "./junit.ts";
 import { runReport } from "./run-report.ts";
 import { renderSummary } from "./summary.ts";
 import { renderHtml, writeReports } from "./write.ts";
-import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../../fixtures/builders/reports/hand-made-result.ts";
 
 async function folder(): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), "drillbook-report-"));

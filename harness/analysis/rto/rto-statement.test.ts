@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import { judge, type DrillResult } from "../judge/index.ts";
 import { formatDuration, formatMeasured } from "./durations.ts";
 import { renderRtoPage, renderRtoText } from "./rto-page.ts";

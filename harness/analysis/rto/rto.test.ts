@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { noisy, result, times } from "../../../fixtures/reports/timed-results.ts";
+import { noisy, result, times } from "../../../fixtures/builders/reports/timed-results.ts";
 import type { DrillResult } from "../judge/index.ts";
 import { decideRto } from "./rto.ts";
 

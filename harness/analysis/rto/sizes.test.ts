@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sampleResult } from "../../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../../fixtures/builders/reports/hand-made-result.ts";
 import type { StepEntry } from "../../ledger/index.ts";
 import { renderSizes, type SizeSample } from "./sizes.ts";
 

@@ -1,12 +1,12 @@
 import { chmodSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readFiles } from "../../../fixtures/sites/read-files.ts";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
-import { capturedTerminal } from "../../../fixtures/workers/captured-terminal.ts";
+import { readFiles } from "../../../fixtures/helpers/sites/read-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
+import { capturedTerminal } from "../../../fixtures/fakes/workers/captured-terminal.ts";
 import { capture } from "./capture.ts";
 
-const HOST_FILES = readFiles(join(import.meta.dirname, "../../../fixtures/sites/yaml/hosts/kv1"));
+const HOST_FILES = readFiles(join(import.meta.dirname, "../../../fixtures/data/sites/yaml/hosts/kv1"));
 
 test.for([
   { version: "3.5.21", exitCode: 0, output: "Review these files" },

@@ -2,9 +2,9 @@ import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync }
 import { join } from "node:path";
 import { execa } from "execa";
 import { expect, test } from "vitest";
-import { writeFilesIn } from "../../../fixtures/sites/write-files.ts";
-import { readRecording, recordingFile } from "../../../fixtures/verdicts/recordings.ts";
-import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
+import { writeFilesIn } from "../../../fixtures/helpers/sites/write-files.ts";
+import { readRecording, recordingFile } from "../../../fixtures/suites/verdicts/recordings.ts";
+import { setUpCommandLine } from "../../../fixtures/fakes/workers/command-line.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
 

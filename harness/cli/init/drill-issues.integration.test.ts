@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execaNode } from "execa";
 import { expect, test } from "vitest";
-import { startIssuesApi, TOKEN, type IssuesApi } from "../../../fixtures/github/issues-api.ts";
+import { startIssuesApi, TOKEN, type IssuesApi } from "../../../fixtures/fakes/github/issues-api.ts";
 import { judgeSuite, serializeSuite, unstartedRun } from "../../analysis/judge/index.ts";
 
 type Run = Parameters<typeof unstartedRun>[0];

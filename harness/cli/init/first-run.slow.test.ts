@@ -2,11 +2,11 @@ import { cpSync, mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { CTRL_C, DRILLBOOK, openTerminal } from "../../../fixtures/live/real-terminal.ts";
-import { createEditor } from "../../../fixtures/live/scripted-editor.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { CTRL_C, DRILLBOOK, openTerminal } from "../../../fixtures/helpers/live/real-terminal.ts";
+import { createEditor } from "../../../fixtures/helpers/live/scripted-editor.ts";
 
-const RUNBOOK = new URL("../../../fixtures/runbooks/etcd-restore.md", import.meta.url);
+const RUNBOOK = new URL("../../../fixtures/data/runbooks/etcd-restore.md", import.meta.url);
 
 const MACHINES = String.raw`sed -i '
   /block: export/s/"?"/each member/

@@ -2,7 +2,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { parse } from "yaml";
-import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../../fixtures/fakes/workers/command-line.ts";
 import { FAULT_TYPES, faultType } from "../../drill/fault/fault-type.ts";
 import { noFault } from "../../drill/fault/index.ts";
 
@@ -348,7 +348,7 @@ describe("the backup", () => {
   });
 
   test("can be the team's systemd unit", async () => {
-    cpSync(join(import.meta.dirname, "../../../fixtures/sites/debian"), at("site"), { recursive: true });
+    cpSync(join(import.meta.dirname, "../../../fixtures/data/sites/debian"), at("site"), { recursive: true });
     write("r.md", `On deb1:${sh("sync")}`);
 
     await drillbook("init", "r.md", ...flags, "--backup=kv-backup.service", "--backup-hosts=deb2");
@@ -389,7 +389,7 @@ describe("the machines", () => {
   const flags = ["--platform=etcd", "--fault=all-killed", "--backup=none"];
 
   function writeSite(folder: string, layout = "debian"): void {
-    cpSync(join(import.meta.dirname, "../../../fixtures/sites", layout), at(folder), { recursive: true });
+    cpSync(join(import.meta.dirname, "../../../fixtures/data/sites", layout), at(folder), { recursive: true });
   }
 
   test.each([

@@ -10,8 +10,8 @@ import {
   TOKEN,
   type MergeRequest,
   type Note,
-} from "../../../fixtures/gitlab/merge-request-api.ts";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+} from "../../../fixtures/fakes/gitlab/merge-request-api.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { readTemplate } from "./ci-job.ts";
 
 const JOBS = parse(readTemplate("gitlab-merge-request.yml"));

@@ -2,7 +2,7 @@ import { mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { CTRL_C, DRILLBOOK, openTerminal } from "../../../fixtures/live/real-terminal.ts";
+import { CTRL_C, DRILLBOOK, openTerminal } from "../../../fixtures/helpers/live/real-terminal.ts";
 
 const ENTER = "\r";
 const INIT = [...DRILLBOOK, "init", "restart.sh"];

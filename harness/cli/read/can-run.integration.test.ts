@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../../fixtures/fakes/workers/command-line.ts";
 import { withSeverity, type Diagnostic } from "../../core/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
@@ -117,7 +117,7 @@ export default defineCases({ title: "t", cluster: etcd(), fault: kill({ targets:
     { name: "flags", host: "db1", command: "etcdctl member list", printed: "ETCDCTL_*" },
   ])("takes TLS and variables from the site $name for `$command`", async ({ command, host, name, printed }) => {
     write({ ...markdownOf(command, host), "drill.ts": drillOf('etcd({ site: "site" })', '"r.md"') });
-    cpSync(new URL(`../../../fixtures/sites/${name}`, import.meta.url), join(terminal().cwd, "drills/d/site"), {
+    cpSync(new URL(`../../../fixtures/data/sites/${name}`, import.meta.url), join(terminal().cwd, "drills/d/site"), {
       recursive: true,
     });
 

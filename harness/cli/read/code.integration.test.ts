@@ -3,7 +3,7 @@ import { execSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../../fixtures/fakes/workers/command-line.ts";
 import { digestOf, loadCode } from "../../runbook/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { execa } from "execa";
 import { beforeEach, expect, test } from "vitest";
 import { parse } from "yaml";
-import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../../fixtures/fakes/workers/command-line.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
 const at = (name: string): string => join(terminal().cwd, name);

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../../fixtures/fakes/workers/command-line.ts";
 import { withSeverity, type Diagnostic } from "../../core/index.ts";
 import { installedPrograms } from "../../sandbox/programs/index.ts";
 

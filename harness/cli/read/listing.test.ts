@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { resolvePlan, writtenCommandsOf, type RunEnv } from "../../runbook/index.ts";
 import { departuresOf, planListing } from "./listing.ts";
 

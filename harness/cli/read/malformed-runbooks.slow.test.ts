@@ -1,5 +1,5 @@
 import { test } from "vitest";
-import { checkMalformedRunbooks } from "../../../fixtures/malformed-runbooks.ts";
+import { checkMalformedRunbooks } from "../../../fixtures/builders/malformed-runbooks.ts";
 
 test(
   "answers 5,000 malformed runbooks, plans and playbooks without a stack trace or a hang",

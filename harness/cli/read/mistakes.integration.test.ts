@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { crashLoop, defineDrill, etcd, kind, loseData, loseMachines } from "../../index.ts";
 import { resolvePlan } from "../../runbook/index.ts";
 import { findInstalledEtcd } from "./find-etcd.ts";

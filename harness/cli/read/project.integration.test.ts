@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { dirname, join } from "node:path";
 import { execaSync } from "execa";
 import { beforeEach, expect, test } from "vitest";
-import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../../fixtures/fakes/workers/command-line.ts";
 import { runCommandLine } from "../command-line.ts";
 
 const CHOICES = "--platform=etcd --fault=quorum-loss --backup=none";

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { execa } from "execa";
 import { expect, test, vi } from "vitest";
-import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
+import { setUpCommandLine } from "../../../fixtures/fakes/workers/command-line.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);
 const at = (name: string): string => join(terminal().cwd, name);

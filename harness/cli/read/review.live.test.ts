@@ -2,8 +2,8 @@ import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { DRILLBOOK, openTerminal } from "../../../fixtures/live/real-terminal.ts";
-import { createEditor } from "../../../fixtures/live/scripted-editor.ts";
+import { DRILLBOOK, openTerminal } from "../../../fixtures/helpers/live/real-terminal.ts";
+import { createEditor } from "../../../fixtures/helpers/live/scripted-editor.ts";
 
 const RUNBOOK = "# Repair\n\nOn the first host:\n\n```sh\ntouch <file>\n```\n";
 const INIT = [

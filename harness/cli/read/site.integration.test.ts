@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { siteFiles } from "../../../fixtures/sites/site-files.ts";
-import { setUpCommandLine } from "../../../fixtures/workers/command-line.ts";
+import { siteFiles } from "../../../fixtures/helpers/sites/site-files.ts";
+import { setUpCommandLine } from "../../../fixtures/fakes/workers/command-line.ts";
 import type { Diagnostic } from "../../core/index.ts";
 
 const { drillbook, terminal } = setUpCommandLine([]);

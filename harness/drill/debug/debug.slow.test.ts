@@ -2,10 +2,10 @@
 import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { CHOWN_LINE, createProject, type DebugProject } from "../../../fixtures/debug/project.ts";
-import { startDrillbook } from "../../../fixtures/live/drillbook-process.ts";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { CTRL_C, DRILLBOOK, openTerminal, type RealTerminal } from "../../../fixtures/live/real-terminal.ts";
+import { CHOWN_LINE, createProject, type DebugProject } from "../../../fixtures/helpers/debug/project.ts";
+import { startDrillbook } from "../../../fixtures/helpers/live/drillbook-process.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { CTRL_C, DRILLBOOK, openTerminal, type RealTerminal } from "../../../fixtures/helpers/live/real-terminal.ts";
 import { entriesOf, readLedger } from "../../ledger/index.ts";
 import { labelledProcesses } from "../../sandbox/machine/process/labelled-processes.ts";
 

@@ -1,8 +1,8 @@
 /** Pauses and shells on one real machine. debug.slow.test.ts has the terminal and the cluster. */
 import { mkdirSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { runbookOf } from "../../../fixtures/in-memory/runbook.ts";
-import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
+import { runbookOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
+import { scratchRun } from "../../../fixtures/helpers/machine/scratch-run.ts";
 import { runSecrets } from "../../core/index.ts";
 import { RunFilter, type InterventionChoice } from "../../ledger/index.ts";
 import { openProcessSubstrate, runStateFolder } from "../../sandbox/machine/index.ts";

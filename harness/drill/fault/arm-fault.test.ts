@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { pathsToLedger } from "../../../fixtures/find-ledger.ts";
-import { fakeCluster } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
+import { pathsToLedger } from "../../../fixtures/helpers/find-ledger.ts";
+import { fakeCluster } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { scratchRun } from "../../../fixtures/helpers/machine/scratch-run.ts";
 import { defineDrill, etcd, kill } from "../../index.ts";
 import { defineFault } from "../../extend.ts";
 import { armFault } from "./arm-fault.ts";

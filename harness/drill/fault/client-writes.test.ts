@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { fakeCluster } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { seededRandom, type RunContext } from "../../core/index.ts";
 import type { LedgerEntry, LedgerFeed, OperationEntry } from "../../ledger/index.ts";
 import type { StoreClient } from "../../sandbox/store/index.ts";

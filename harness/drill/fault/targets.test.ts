@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { fakeCluster, healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus, unreachableStatus } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { seededRandom } from "../../core/index.ts";
 import type { MemberStatus } from "../../ledger/index.ts";
 import type { TargetSelector } from "./fault.ts";
 import { chooseTargets } from "./targets.ts";
-import "../../../fixtures/property-seed.ts";
+import "../../../fixtures/helpers/vitest/property-seed.ts";
 
 const nodeNames = (count: number): readonly string[] => Array.from({ length: count }, (_, index) => `n${index + 1}`);
 

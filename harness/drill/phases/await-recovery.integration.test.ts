@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { rewriteLedger, withDrill } from "../../../fixtures/defects/plant.ts";
-import { runInMemory } from "../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { rewriteLedger, withDrill } from "../../../fixtures/suites/defects/plant.ts";
+import { runInMemory } from "../../../fixtures/fakes/in-memory/drive.ts";
 import { ObserverGroup } from "../observe/observer-group.ts";
 
 test("goes on to the restart if a service works only after the limit for the cluster", async () => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus, unreachableStatus } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { survivorAndLost } from "../../../scenarios/etcd/member-back-from-the-dead/roles.ts";
 import { failedAndHealthy, survivorAndReplacements, type RoleBinder } from "../../sandbox/store/index.ts";
 import { bindRoles, withoutIdleSpares } from "./bind-roles.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { defineDrill, etcd, loseMajority } from "../../index.ts";
 import type { RunbookSource } from "../../runbook/index.ts";
 import { bindRunbook, drillPlan, runEnvOf } from "./bind-runbook.ts";

@@ -1,7 +1,7 @@
 /** Tests the control runs on an in-memory cluster, with the real phases and judge. */
 import { describe, expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { runInMemory, type MemoryRun } from "../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { runInMemory, type MemoryRun } from "../../../fixtures/fakes/in-memory/drive.ts";
 import { defineFault } from "../fault/index.ts";
 import type { ControlSpec, ExpectedSideEffects } from "../../ledger/index.ts";
 import { leaderAndReplacements } from "../../sandbox/store/index.ts";

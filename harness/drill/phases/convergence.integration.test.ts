@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { rewriteLedger, withSettings } from "../../../fixtures/defects/plant.ts";
-import { runInMemory } from "../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { rewriteLedger, withSettings } from "../../../fixtures/suites/defects/plant.ts";
+import { runInMemory } from "../../../fixtures/fakes/in-memory/drive.ts";
 import { entriesOf } from "../../ledger/index.ts";
 
 /** Leaves less than a hold of 2 s between two gaps. */

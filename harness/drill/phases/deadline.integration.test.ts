@@ -1,13 +1,13 @@
 import { expect, test, vi } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
 import {
   afterFirstEntry,
   combineMutators,
   isStartOfPhase,
   withClient,
   withDrill,
-} from "../../../fixtures/defects/plant.ts";
-import { FAST_SETTINGS, runInMemory } from "../../../fixtures/in-memory/drive.ts";
+} from "../../../fixtures/suites/defects/plant.ts";
+import { FAST_SETTINGS, runInMemory } from "../../../fixtures/fakes/in-memory/drive.ts";
 import type { Duration } from "../../core/index.ts";
 import { remarksOf } from "../../analysis/report/remarks.ts";
 import type { Phase } from "../../ledger/index.ts";

@@ -1,7 +1,7 @@
 /** Tests with whole drills what missing-dependencies.slow.test.ts cannot set up: a function, and a site. */
 import { expect, test } from "vitest";
-import { verdictOf } from "../../../fixtures/live/own-drill.ts";
-import { siteFiles } from "../../../fixtures/sites/site-files.ts";
+import { verdictOf } from "../../../fixtures/helpers/live/own-drill.ts";
+import { siteFiles } from "../../../fixtures/helpers/sites/site-files.ts";
 
 const DRILL = `cluster: etcd({ site: "site" }), fault: kill({ targets: "all", temporary: null })`;
 

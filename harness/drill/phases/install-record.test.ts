@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import type { RunContext } from "../../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import { playbook, type BoundCode } from "../../runbook/index.ts";

@@ -1,11 +1,11 @@
 /** Surveys machines that answer from a list. missing-dependencies.slow.test.ts asks real ones. */
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { installedSiteFiles } from "../../../fixtures/sites/installed-site.ts";
-import { siteFiles } from "../../../fixtures/sites/site-files.ts";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { installedSiteFiles } from "../../../fixtures/helpers/sites/installed-site.ts";
+import { siteFiles } from "../../../fixtures/helpers/sites/site-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { judge } from "../../analysis/judge/index.ts";
 import { renderVerdict, runReport } from "../../analysis/report/index.ts";
 import { DrillError } from "../../core/index.ts";

@@ -1,8 +1,8 @@
 /** Tests the return of powered-off machines on an in-memory cluster, with the real phases and judge. */
 import { describe, expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { runInMemory, type MemoryRun } from "../../../fixtures/in-memory/drive.ts";
-import { majorityPowerOffFault } from "../../../fixtures/in-memory/faults.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { runInMemory, type MemoryRun } from "../../../fixtures/fakes/in-memory/drive.ts";
+import { majorityPowerOffFault } from "../../../fixtures/fakes/in-memory/faults.ts";
 import type { Cluster } from "../../sandbox/cluster/index.ts";
 import type { ControlSpec, Phase } from "../../ledger/index.ts";
 import { controlSpec, type Drill } from "./index.ts";

@@ -1,8 +1,8 @@
 import { expect, test, vi } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { rewriteLedger, withDrill, withLedgerOverrides, type Mutator } from "../../../fixtures/defects/plant.ts";
-import { runInMemory, type MemoryRun } from "../../../fixtures/in-memory/drive.ts";
-import { processExited } from "../../../fixtures/ledgers/build.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { rewriteLedger, withDrill, withLedgerOverrides, type Mutator } from "../../../fixtures/suites/defects/plant.ts";
+import { runInMemory, type MemoryRun } from "../../../fixtures/fakes/in-memory/drive.ts";
+import { processExited } from "../../../fixtures/builders/ledgers/build.ts";
 import type { Clock, RunContext } from "../../core/index.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import { backupStartOf } from "../../analysis/measure/index.ts";

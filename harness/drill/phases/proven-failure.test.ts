@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { AT, healthyLedger, mapEntries, withSpec } from "../../../fixtures/ledgers/build.ts";
+import { AT, healthyLedger, mapEntries, withSpec } from "../../../fixtures/builders/ledgers/build.ts";
 import { judge } from "../../analysis/judge/index.ts";
 import type { DrillSpec, Ledger, LedgerEntry } from "../../ledger/index.ts";
 import type { ObservedService } from "../observe/observer.ts";

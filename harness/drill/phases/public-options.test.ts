@@ -56,7 +56,7 @@ test.each<[string, (options: never) => unknown, object]>([
   ["runbook: expected a file, a function", defineDrill, { ...SOUND, runbook: { file: "a.sh" } }],
   ["Did you mean args?", (options) => script("a.sh", options), { arg: [] }],
   ["Did you mean groups?", (options) => playbook("a.yml", options), { group: {} }],
-  ["spares: remove this option", etcd, { site: "../fixtures/sites/flags", spares: 1 }],
+  ["spares: remove this option", etcd, { site: "../fixtures/data/sites/flags", spares: 1 }],
   ["Did you mean members?", etcd, { member: 3 }],
   ["Did you mean n1?", etcd, { memberFlags: { m1: [] } }],
   ["the drill sets", etcd, { flags: ["--data-dir=/a"] }],

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { fakeCluster, healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
-import { manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { fakeCluster, healthyStatus, unreachableStatus } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { manualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { LedgerEntry, MemberStatus } from "../../ledger/index.ts";
 import type { MachineDriver } from "../../sandbox/machine/index.ts";
 import { QuorumWatcher } from "./quorum-watch.ts";

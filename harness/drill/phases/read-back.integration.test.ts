@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { runInMemory } from "../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { runInMemory } from "../../../fixtures/fakes/in-memory/drive.ts";
 
 test("probes each member after the restart, even if the read-back is shorter than the probe period", async () => {
   const { ledger } = await runInMemory((world, run) => {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { isWorkloadKey, withArmedFault, withClient, type Mutator } from "../../../fixtures/defects/plant.ts";
-import { runInMemory, type MemoryRun } from "../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { isWorkloadKey, withArmedFault, withClient, type Mutator } from "../../../fixtures/suites/defects/plant.ts";
+import { runInMemory, type MemoryRun } from "../../../fixtures/fakes/in-memory/drive.ts";
 import type { Attempt } from "../../sandbox/store/index.ts";
 
 const LOCKED: Attempt = { outcome: "unknown", revision: null, value: null, reason: "database-locked" };

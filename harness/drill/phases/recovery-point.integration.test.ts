@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { runInMemory } from "../../../fixtures/in-memory/drive.ts";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
+import { runInMemory } from "../../../fixtures/fakes/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
 
 test("records the survivor's keys before the runbook when the store has no revisions", async () => {
   const { ledger, result } = await runInMemory((world, run) => {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { withCluster } from "../../../fixtures/defects/plant.ts";
-import { runInMemory, type LiveLedger, type MemoryDrill } from "../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { withCluster } from "../../../fixtures/suites/defects/plant.ts";
+import { runInMemory, type LiveLedger, type MemoryDrill } from "../../../fixtures/fakes/in-memory/drive.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import { BootError, ShutdownError } from "../../sandbox/machine/index.ts";
 

@@ -1,7 +1,7 @@
 /** Tests a drill with a second, healthy cluster in memory, with the real phases and judge. */
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { runInMemory, type MemoryDrillBuilder, type MemoryRun } from "../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { runInMemory, type MemoryDrillBuilder, type MemoryRun } from "../../../fixtures/fakes/in-memory/drive.ts";
 import type { ControlSpec, LedgerEntry } from "../../ledger/index.ts";
 import { numberedNodeRoles } from "../../sandbox/store/index.ts";
 import type { Drill } from "./index.ts";

@@ -1,8 +1,8 @@
 /** Tests drills without a runbook on an in-memory cluster, with the real phases and judge. */
 import { describe, expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { runInMemory, type MemoryRun } from "../../../fixtures/in-memory/drive.ts";
-import { killMajorityTemporarily } from "../../../fixtures/in-memory/faults.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { runInMemory, type MemoryRun } from "../../../fixtures/fakes/in-memory/drive.ts";
+import { killMajorityTemporarily } from "../../../fixtures/fakes/in-memory/faults.ts";
 import type { ControlSpec } from "../../ledger/index.ts";
 import { controlSpec, type Drill } from "./index.ts";
 

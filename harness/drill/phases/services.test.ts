@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus, unreachableStatus } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import type { LedgerEntry } from "../../ledger/index.ts";
 import { watchServices } from "./services.ts";
 

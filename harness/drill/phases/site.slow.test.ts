@@ -1,10 +1,10 @@
 /** Tests the features of a site that work on every platform, on plain machines. */
 import { expect, test } from "vitest";
-import { startTestCluster } from "../../../fixtures/live/etcd-cluster.ts";
-import { platformProgramsOrSkip, programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { runProject, writeRepository } from "../../../fixtures/sites/run-project.ts";
-import { siteFiles } from "../../../fixtures/sites/site-files.ts";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { startTestCluster } from "../../../fixtures/helpers/live/etcd-cluster.ts";
+import { platformProgramsOrSkip, programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { runProject, writeRepository } from "../../../fixtures/helpers/sites/run-project.ts";
+import { siteFiles } from "../../../fixtures/helpers/sites/site-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { etcd } from "../../index.ts";
 import { definePlatform, loadSite } from "../../extend.ts";
 

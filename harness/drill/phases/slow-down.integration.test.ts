@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { runInMemory } from "../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { runInMemory } from "../../../fixtures/fakes/in-memory/drive.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import { executeUnattended, type ExecuteOptions } from "../../runbook/index.ts";
 import { runPhases } from "./run-phases.ts";

@@ -2,15 +2,15 @@ import { mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
 import {
   afterFirstEntry,
   combineMutators,
   editRunbook,
   isStartOfPhase,
   withCluster,
-} from "../../../fixtures/defects/plant.ts";
-import { runInMemory } from "../../../fixtures/in-memory/drive.ts";
+} from "../../../fixtures/suites/defects/plant.ts";
+import { runInMemory } from "../../../fixtures/fakes/in-memory/drive.ts";
 import { folderDisk } from "../../sandbox/machine/index.ts";
 import { runReport } from "../../analysis/report/index.ts";
 

@@ -1,7 +1,7 @@
 /** Tests the upgrade to the next version on an in-memory cluster, with the real phases and judge. */
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../fixtures/defects/baseline.ts";
-import { runInMemory, type MemoryRun } from "../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../fixtures/suites/defects/baseline.ts";
+import { runInMemory, type MemoryRun } from "../../../fixtures/fakes/in-memory/drive.ts";
 import { renderPage } from "../../analysis/report/html/page.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import type { Cluster } from "../../sandbox/cluster/index.ts";

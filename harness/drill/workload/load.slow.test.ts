@@ -1,9 +1,9 @@
 /** Runs the example scripts with the real k6, against real servers. */
 import { fileURLToPath } from "node:url";
 import { expect, test, type TestContext } from "vitest";
-import { startKubeApi, apiProgramsOrSkip } from "../../../fixtures/live/api-on-etcd.ts";
-import { startTestCluster, type TestCluster } from "../../../fixtures/live/etcd-cluster.ts";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { startKubeApi, apiProgramsOrSkip } from "../../../fixtures/helpers/live/api-on-etcd.ts";
+import { startTestCluster, type TestCluster } from "../../../fixtures/helpers/live/etcd-cluster.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
 import { requiredPrograms } from "../../sandbox/cluster/index.ts";
 import type { LedgerEntry } from "../../ledger/index.ts";
 import { etcd } from "../../index.ts";
@@ -24,7 +24,7 @@ async function apiServer(context: TestContext, cleanup: AsyncDisposableStack): P
 
 test.for([
   { file: "scenarios/etcd/power-cut/orders.js", serve: members, checks: ["order written", "order read"] },
-  { file: "fixtures/k6/kubernetes.js", serve: apiServer, checks: ["created", "read", "deleted"] },
+  { file: "fixtures/data/k6/kubernetes.js", serve: apiServer, checks: ["created", "read", "deleted"] },
 ])("passes every check of $file", async ({ checks, file, serve }, context) => {
   await using cleanup = new AsyncDisposableStack();
   const programs = await programsOrSkip(context, "k6");

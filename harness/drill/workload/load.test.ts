@@ -3,14 +3,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../../fixtures/live/hosts.ts";
+import { skipWithoutMachines } from "../../../fixtures/helpers/live/hosts.ts";
 import { seededRandom } from "../../core/index.ts";
-import { manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { manualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../../ledger/index.ts";
-import { fakeCluster } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { startLoad } from "./load.ts";
 
-const STAND_IN = readFileSync(new URL("../../../fixtures/k6/stand-in.sh", import.meta.url));
+const STAND_IN = readFileSync(new URL("../../../fixtures/data/k6/stand-in.sh", import.meta.url));
 
 /** Only ends a hang. No test measures time. */
 const LIMIT = { timeout: 50_000 };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { memoryWorld, type SimulationOptions, type MemoryWorld } from "../../../fixtures/in-memory/cluster.ts";
+import { memoryWorld, type SimulationOptions, type MemoryWorld } from "../../../fixtures/fakes/in-memory/cluster.ts";
 import { seededRandom, type RunContext } from "../../core/index.ts";
-import { manualClock, type ManualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { manualClock, type ManualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { LedgerEntry, WatchEvent } from "../../ledger/index.ts";
 import { startWatchers, type Watchers } from "./watchers.ts";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { memoryWorld } from "../../../fixtures/in-memory/cluster.ts";
+import { memoryWorld } from "../../../fixtures/fakes/in-memory/cluster.ts";
 import type { Cluster } from "../../sandbox/cluster/index.ts";
 import { seededRandom, type RunContext } from "../../core/index.ts";
-import { runToCompletion, manualClock, type ManualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock, type ManualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
 import { isFirstOfRequest, type LedgerEntry, type OperationEntry, type WorkloadSpec } from "../../ledger/index.ts";
 import { hashValue, type StoreClient } from "../../sandbox/store/index.ts";
 import { startWorkload, type Workload } from "./workload.ts";

@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { startDrillbook } from "../../../fixtures/live/drillbook-process.ts";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { startDrillbook } from "../../../fixtures/helpers/live/drillbook-process.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
 
 const DRILL = `import { defineDrill, etcd, loseData, withBucket } from "drillbook";
 export default defineDrill({

@@ -1,6 +1,6 @@
 /** What `etcd({ site })` makes of a site with `install`, before and after the installer has run. */
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { disastersOf } from "../../drill/fault/index.ts";
 import { defineDrill, expireCertificates, kind, loseData } from "../../index.ts";
 import { loadSite, type Platform, type Site } from "../../platform-api.ts";

@@ -1,6 +1,6 @@
-/** What `etcd({ site })` derives from a site, and what it refuses. fixtures/sites/sites.slow.test.ts runs such sites. */
+/** What `etcd({ site })` derives from a site, and what it refuses. fixtures/suites/sites.slow.test.ts runs such sites. */
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { findService, loadSite, type Platform } from "../../platform-api.ts";
 import { etcd } from "./etcd.ts";
 import type { EtcdOptions } from "./options.ts";

@@ -1,8 +1,8 @@
 // @images kind-images@1.34
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { runProject, writeRepository } from "../../../fixtures/sites/run-project.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { runProject, writeRepository } from "../../../fixtures/helpers/sites/run-project.ts";
 
 const RESTORE = new URL("../../../scenarios/kubeadm/restore/", import.meta.url);
 const LAST_COMMAND = "sudo systemctl restart kubelet";

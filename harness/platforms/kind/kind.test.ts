@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { pinnedVersions, workerNamesOf, type Platform } from "../../sandbox/cluster/index.ts";
 import { etcd, kind } from "../../index.ts";
 import { loadSite } from "../../extend.ts";

@@ -2,14 +2,14 @@
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { runProject, writeRepository } from "../../../fixtures/sites/run-project.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { runProject, writeRepository } from "../../../fixtures/helpers/sites/run-project.ts";
 import { requireEngine } from "../../runner/install.ts";
 import { localImageName, runDocker, type EngineAddress } from "../../sandbox/machine/index.ts";
 import { BASE_IMAGE } from "../../sandbox/programs/index.ts";
 
 const fixture = (name: string): string =>
-  readFileSync(new URL(`../../../fixtures/manifests/${name}`, import.meta.url), "utf8");
+  readFileSync(new URL(`../../../fixtures/data/manifests/${name}`, import.meta.url), "utf8");
 
 const DRILL = `import { defineDrill, kind, loseVolume, type ApplicationContext } from "drillbook";
 

@@ -1,7 +1,7 @@
 // @images kind-images@1.34
 import { expect, test } from "vitest";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { runProject, writeRepository } from "../../../fixtures/sites/run-project.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { runProject, writeRepository } from "../../../fixtures/helpers/sites/run-project.ts";
 
 const SITE = `
 versions: { kubernetes: 1.34.1, etcdctl: 3.6.14 }

@@ -8,7 +8,7 @@ import {
   ANSWER_ON_NEW_MACHINE,
   ANSWERS_IF_ABSENT,
   ANSWERS_IF_INSTALLED,
-} from "../../../fixtures/snap/snapd-answers.ts";
+} from "../../../fixtures/fakes/snap/snapd-answers.ts";
 import { DQLITE_SERVICE } from "./dqlite.ts";
 
 const SNAP = "snap/microk8s/current";

@@ -1,9 +1,9 @@
 /** RKE's hosts in Docker, without Kubernetes. */
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, vi } from "vitest";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
-import { runBlock } from "../../../fixtures/machine/contract/under-test.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { scratchRun } from "../../../fixtures/helpers/machine/scratch-run.ts";
+import { runBlock } from "../../../fixtures/contracts/machine/under-test.ts";
 import { startCluster } from "../../sandbox/cluster/index.ts";
 import { messageOf } from "../../core/index.ts";
 import { SUBSTRATES, runDocker, type EngineAddress, type NodeDriver } from "../../sandbox/machine/index.ts";
@@ -13,7 +13,7 @@ import { rke } from "./rke.ts";
 const hostSupport = await SUBSTRATES.docker.find().catch((error: unknown) => messageOf(error));
 const preparing = { progress: () => {}, signal: new AbortController().signal, nestedDocker: true };
 const image = typeof hostSupport === "string" ? null : (await hostSupport.prepare(preparing)).image;
-const fixture = (name: string): string => fileURLToPath(new URL(`../../../fixtures/rke/${name}`, import.meta.url));
+const fixture = (name: string): string => fileURLToPath(new URL(`../../../fixtures/data/rke/${name}`, import.meta.url));
 
 const SERVICES = [
   "service-sidekick",

@@ -1,8 +1,8 @@
 import { readdirSync, realpathSync, symlinkSync } from "node:fs";
 import { join, relative } from "node:path";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { scratchRun } from "../../../fixtures/helpers/machine/scratch-run.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { folderDisk, type MachineDriver } from "../../sandbox/machine/index.ts";
 import { loadCode, type Code } from "./code.ts";
 import { filesIn, partsOf } from "./folder.ts";

@@ -2,9 +2,9 @@ import { existsSync, readdirSync, readlinkSync, renameSync, rmSync, symlinkSync,
 import { join } from "node:path";
 import { execaSync } from "execa";
 import { expect, test } from "vitest";
-import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
-import { writeRepository } from "../../../fixtures/sites/run-project.ts";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { scratchRun } from "../../../fixtures/helpers/machine/scratch-run.ts";
+import { writeRepository } from "../../../fixtures/helpers/sites/run-project.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { folderDisk, type MachineDriver } from "../../sandbox/machine/index.ts";
 import { loadSite } from "../../sandbox/site/index.ts";
 import { loadCode } from "./code.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { runbookAt } from "../../../fixtures/in-memory/runbook.ts";
+import { runbookAt } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { readCommands, readRunbookCommands } from "./read.ts";
 
 const SYNTAX = { programs: { etcd: "flags", etcdctl: "subcommands", etcdutl: "subcommands" } } as const;

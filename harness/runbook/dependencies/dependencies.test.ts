@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { etcd } from "../../index.ts";
 import { inventoryOf } from "../../sandbox/cluster/index.ts";
 import type { Code } from "../code/code.ts";

@@ -8,7 +8,7 @@ import { seededRandom, systemClock, type RunContext } from "../../core/index.ts"
 import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import { openProcessSubstrate } from "../../sandbox/machine/index.ts";
 import { executeRunbook } from "./execute.ts";
-import { runbookOf } from "../../../fixtures/in-memory/runbook.ts";
+import { runbookOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 
 let folder: string;
 beforeEach(async () => {

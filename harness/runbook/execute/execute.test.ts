@@ -4,13 +4,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { seededRandom, type RunContext } from "../../core/index.ts";
-import { manualClock, type ManualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { manualClock, type ManualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import type { RunBlockOptions, BlockResult, NodeDriver, ShellSession } from "../../sandbox/machine/index.ts";
-import { fakeCluster } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import type { RoleBinding } from "../../sandbox/store/index.ts";
 import { executeRunbook, type ExecuteOptions, type Target } from "../index.ts";
-import { runbookOf } from "../../../fixtures/in-memory/runbook.ts";
+import { runbookOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 
 /** Decides how a fake shell answers a block. */
 type Script = (block: string, options: RunBlockOptions) => BlockResult | Promise<BlockResult>;

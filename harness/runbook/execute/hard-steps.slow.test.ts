@@ -9,7 +9,7 @@ import { seededRandom, systemClock } from "../../core/index.ts";
 import type { LedgerEntry, StepEntry } from "../../ledger/index.ts";
 import { openProcessSubstrate } from "../../sandbox/machine/index.ts";
 import { executeRunbook } from "./execute.ts";
-import { runbookOf } from "../../../fixtures/in-memory/runbook.ts";
+import { runbookOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { MAX_OUTPUT_BYTES, TAIL_CHARACTERS } from "./step-output.ts";
 
 let folder: string;
@@ -84,7 +84,7 @@ test.each([
 });
 
 test("denies a step the operator's terminal", async () => {
-  const program = fileURLToPath(new URL("../../../fixtures/machine/ask-terminal.ts", import.meta.url));
+  const program = fileURLToPath(new URL("../../../fixtures/helpers/machine/ask-terminal.ts", import.meta.url));
   const { stdout } = await execa("script", ["-qec", `'${process.execPath}' '${program}'`, "/dev/null"]);
   expect(stdout).toMatch(/\/dev\/tty: No such device or address/);
   expect(stdout).toContain('{"status":"ran","exitCode":1}');

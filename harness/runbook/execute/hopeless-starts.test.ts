@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
-import { runbookOf } from "../../../fixtures/in-memory/runbook.ts";
+import { manualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
+import { runbookOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import type { RunbookStep } from "../plan/runbook-step.ts";
 import { HopelessStarts } from "./hopeless-starts.ts";
 

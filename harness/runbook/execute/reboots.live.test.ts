@@ -1,8 +1,8 @@
 /** Executes Markdown runbooks that reboot real machines. */
 import { expect, test, type TestContext } from "vitest";
-import { runbookOf } from "../../../fixtures/in-memory/runbook.ts";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
+import { runbookOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { scratchRun } from "../../../fixtures/helpers/machine/scratch-run.ts";
 import { openProcessSubstrate, runOn, SYSTEM_PROGRAMS } from "../../sandbox/machine/index.ts";
 import type { ClusterNode } from "../../sandbox/store/index.ts";
 import { executeRunbook } from "./execute.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
+import { scratchRun } from "../../../fixtures/helpers/machine/scratch-run.ts";
 import { redact } from "../../core/index.ts";
 import type { ShellSession } from "../../sandbox/machine/index.ts";
 import type { SavedValue } from "../plan/plan-file.ts";

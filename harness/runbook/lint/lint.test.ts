@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { callsIn, resolvePlan, type RunEnv } from "../index.ts";
 import { findEtcdCalls, lint } from "./index.ts";
 

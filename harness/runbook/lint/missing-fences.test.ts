@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { pageOf, resolvePlan } from "../index.ts";
 import { hintAtMissingFences } from "./index.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { accepted, sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { accepted, sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { changedStepsOf, resolvePlan, type Entry } from "../index.ts";
 
 const sh = (text: string): string => `\n\n\`\`\`sh\n${text}\n\`\`\`\n\n`;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { resolvePlan, type Plan } from "../index.ts";
 import { LOAD_BALANCER } from "./values.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { accepted, sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { accepted, sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { ignoredLinesOf, resolvePlan, runbookFromPlan, type RunbookSource, type RunEnv } from "../index.ts";
 
 const NODES = ["n1", "n2", "n3"];

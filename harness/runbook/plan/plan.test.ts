@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { inventoryOf } from "../../sandbox/cluster/index.ts";
 import { describeDiagnostic } from "../../core/index.ts";
 import { etcd } from "../../index.ts";
-import { accepted, sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { accepted, sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { blocksOf, readSource, resolvePlan, runbookFromPlan, type RunbookSource, type RunEnv } from "../index.ts";
 import { planJsonSchema } from "./plan-file.ts";
 

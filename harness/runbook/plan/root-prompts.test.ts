@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { accepted, sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { accepted, sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { resolvePlan, type RunbookSource } from "../index.ts";
 import { completeSkeleton } from "../skeleton/index.ts";
 

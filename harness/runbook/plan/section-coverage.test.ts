@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { sectionCoverage } from "../index.ts";
 
 const sh = (text: string): string => `\n\n\`\`\`sh\n${text}\n\`\`\`\n\n`;

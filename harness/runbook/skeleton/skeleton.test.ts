@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sourceOf } from "../../../fixtures/in-memory/runbook.ts";
+import { sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
 import { blocksOf, parsePlan, resolvePlan, sectionsOf, type RunEnv } from "../index.ts";
 import { completeSkeleton, type BackupChoice } from "./index.ts";
 

@@ -7,7 +7,7 @@ import {
   drillSource,
   PROJECT_WITH_SITE,
   UNIT_FILE,
-} from "../../../fixtures/git-project.ts";
+} from "../../../fixtures/helpers/git-project.ts";
 import { changedFiles, untrackedPaths } from "../git/changes.ts";
 import { findCauses } from "./causes.ts";
 import { inputsOf, loadCases, type DrillInputs } from "./inputs.ts";

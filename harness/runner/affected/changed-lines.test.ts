@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { createRepository } from "../../../fixtures/git-project.ts";
-import { writeFilesIn } from "../../../fixtures/sites/write-files.ts";
+import { createRepository } from "../../../fixtures/helpers/git-project.ts";
+import { writeFilesIn } from "../../../fixtures/helpers/sites/write-files.ts";
 import { changedLinesOf } from "./changed-lines.ts";
 
 const PATH = "restore.plan.yaml";

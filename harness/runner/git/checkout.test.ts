@@ -1,8 +1,8 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { commitChange, createRepository, PROJECT_WITH_SITE, UNIT_FILE } from "../../../fixtures/git-project.ts";
-import { writeFiles, writeFilesIn } from "../../../fixtures/sites/write-files.ts";
+import { commitChange, createRepository, PROJECT_WITH_SITE, UNIT_FILE } from "../../../fixtures/helpers/git-project.ts";
+import { writeFiles, writeFilesIn } from "../../../fixtures/helpers/sites/write-files.ts";
 import { trackedFilesOf } from "../../runbook/index.ts";
 import { loadSite } from "../../sandbox/site/index.ts";
 import { checkOut } from "./checkout.ts";

@@ -4,7 +4,7 @@ import { copyFileSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterAll, expect, onTestFinished, test, vi, type TestContext } from "vitest";
-import { startCompanyNetwork } from "../../../fixtures/tools/company-network.ts";
+import { startCompanyNetwork } from "../../../fixtures/fakes/tools/company-network.ts";
 import { localImageName, runDocker } from "../../sandbox/machine/index.ts";
 import { BASE_IMAGE, buildOnBase, localHost, PROXY_VARIABLES } from "../../sandbox/programs/index.ts";
 import { Events } from "../events.ts";

@@ -1,8 +1,8 @@
 /** The packed package, for a user who has only Node and Docker. */
 import { expect, vi } from "vitest";
-import { test, type Laptop } from "../../../fixtures/image/laptop.ts";
-import { CTRL_C } from "../../../fixtures/live/real-terminal.ts";
-import { commandToFillInPlan, examplesOf, isUndecided, sampleLinesOf } from "../../../fixtures/live/user-project.ts";
+import { test, type Laptop } from "../../../fixtures/helpers/image/laptop.ts";
+import { CTRL_C } from "../../../fixtures/helpers/live/real-terminal.ts";
+import { commandToFillInPlan, examplesOf, isUndecided, sampleLinesOf } from "../../../fixtures/helpers/live/user-project.ts";
 
 vi.setConfig({ testTimeout: 900_000 });
 

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { runProject, writeRepository } from "../../../fixtures/sites/run-project.ts";
+import { runProject, writeRepository } from "../../../fixtures/helpers/sites/run-project.ts";
 import { findImageEngine } from "./engine.ts";
 
 const DRILL = `import { defineDrill, etcd, kill, script } from "drillbook";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { assert, expect, test } from "vitest";
-import { createRepository } from "../../../fixtures/git-project.ts";
+import { createRepository } from "../../../fixtures/helpers/git-project.ts";
 import { loadCases } from "../affected/inputs.ts";
 
 const DRILL = `import { defineDrill, etcd, loseMachines, playbook } from "drillbook";

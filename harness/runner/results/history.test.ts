@@ -2,7 +2,7 @@ import { cpSync, mkdtempDisposableSync, readFileSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readRecording, recordingFile } from "../../../fixtures/verdicts/recordings.ts";
+import { readRecording, recordingFile } from "../../../fixtures/suites/verdicts/recordings.ts";
 import { updateHistory } from "./history.ts";
 import { LEDGER_FILE, REPORT_FILE, SIZES_FOLDER_PREFIX } from "./run-folder.ts";
 

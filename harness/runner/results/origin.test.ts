@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { createRepository } from "../../../fixtures/git-project.ts";
-import { healthyLedger } from "../../../fixtures/ledgers/build.ts";
-import { writeFiles, writeFilesIn } from "../../../fixtures/sites/write-files.ts";
+import { createRepository } from "../../../fixtures/helpers/git-project.ts";
+import { healthyLedger } from "../../../fixtures/builders/ledgers/build.ts";
+import { writeFiles, writeFilesIn } from "../../../fixtures/helpers/sites/write-files.ts";
 import { judge } from "../../analysis/judge/index.ts";
 import { originOf } from "../../analysis/report/origin.ts";
 import type { RunRequest } from "../request.ts";

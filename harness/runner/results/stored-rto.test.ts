@@ -1,8 +1,8 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { AT, healthyLedger, withEntries } from "../../../fixtures/ledgers/build.ts";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { AT, healthyLedger, withEntries } from "../../../fixtures/builders/ledgers/build.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { openLedger } from "../../ledger/index.ts";
 import { LEDGER_FILE, newRunId } from "./run-folder.ts";
 import { mergeRtoShards, saveRtoShard } from "./stored-rto.ts";

@@ -7,7 +7,7 @@ import {
   drillSource,
   PROJECT_WITH_SITE,
   UNIT_FILE,
-} from "../../../fixtures/git-project.ts";
+} from "../../../fixtures/helpers/git-project.ts";
 import type { RunOptions } from "../options.ts";
 import { originOf } from "../results/shard.ts";
 import { compareDrills, findOtherChangedFiles, readBaseDrills } from "./changed-drills.ts";

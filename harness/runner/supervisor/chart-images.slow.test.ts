@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { findChartImages } from "./chart-images.ts";
 
 const POD = 'kind: Pod\nspec: { containers: [{ image: "{{ required "set an image" .Values.image }}" }] }';

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, afterEach, expect, test, vi, type TestContext } from "vitest";
-import { startDrillbook, type DrillbookProcess } from "../../../fixtures/live/drillbook-process.ts";
-import { skipWithoutMachines } from "../../../fixtures/live/hosts.ts";
-import { putKeys, startLoneEtcd } from "../../../fixtures/live/lone-etcd.ts";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { startDrillbook, type DrillbookProcess } from "../../../fixtures/helpers/live/drillbook-process.ts";
+import { skipWithoutMachines } from "../../../fixtures/helpers/live/hosts.ts";
+import { putKeys, startLoneEtcd } from "../../../fixtures/helpers/live/lone-etcd.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
 
 const cwd = mkdtempSync(join(tmpdir(), "drillbook-data-"));
 const at = (name: string): string => join(cwd, name);

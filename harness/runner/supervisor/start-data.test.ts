@@ -4,7 +4,7 @@ import { etcd, kind, type Platform } from "../../index.ts";
 import { startDataRequestOf } from "../../sandbox/cluster/index.ts";
 import { prepareStartData } from "./start-data.ts";
 
-const SITE = fileURLToPath(new URL("../../../fixtures/sites/debian", import.meta.url));
+const SITE = fileURLToPath(new URL("../../../fixtures/data/sites/debian", import.meta.url));
 
 async function prepare(platform: Platform) {
   const request = startDataRequestOf(platform);

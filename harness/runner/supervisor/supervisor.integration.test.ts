@@ -2,9 +2,9 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { FAKE_WORKER } from "../../../fixtures/workers/command-line.ts";
-import { skipWithoutMachines } from "../../../fixtures/live/hosts.ts";
-import { capturedTerminal, type CapturedTerminal } from "../../../fixtures/workers/captured-terminal.ts";
+import { FAKE_WORKER } from "../../../fixtures/fakes/workers/command-line.ts";
+import { skipWithoutMachines } from "../../../fixtures/helpers/live/hosts.ts";
+import { capturedTerminal, type CapturedTerminal } from "../../../fixtures/fakes/workers/captured-terminal.ts";
 import { systemClock } from "../../core/index.ts";
 import type { FinishedRun } from "./finish-run.ts";
 import type { Interrupts } from "../interrupts.ts";

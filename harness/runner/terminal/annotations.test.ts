@@ -1,9 +1,9 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { createRepository } from "../../../fixtures/git-project.ts";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
-import { capturedTerminal } from "../../../fixtures/workers/captured-terminal.ts";
+import { createRepository } from "../../../fixtures/helpers/git-project.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
+import { capturedTerminal } from "../../../fixtures/fakes/workers/captured-terminal.ts";
 import { judge, type DrillResult } from "../../analysis/judge/index.ts";
 import { annotateFailures } from "./annotations.ts";
 

@@ -1,7 +1,7 @@
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
-import { readRecording } from "../../../fixtures/verdicts/recordings.ts";
-import { capturedTerminal } from "../../../fixtures/workers/captured-terminal.ts";
+import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
+import { capturedTerminal } from "../../../fixtures/fakes/workers/captured-terminal.ts";
 import { entriesOf } from "../../ledger/index.ts";
 import { readSource, resolvePlan } from "../../runbook/index.ts";
 import { isAlwaysForwarded } from "../progress-entry.ts";

@@ -2,7 +2,7 @@ import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { writeFilesIn } from "../../../fixtures/sites/write-files.ts";
+import { writeFilesIn } from "../../../fixtures/helpers/sites/write-files.ts";
 import { loadSite, type Site } from "../../sandbox/site/index.ts";
 import { downloadRulesOf } from "./download-rules.ts";
 

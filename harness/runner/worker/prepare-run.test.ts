@@ -2,7 +2,7 @@
 import { join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { kind } from "../../index.ts";
 import { clusterSettingsOf, pinnedVersions, requiredImages } from "../../sandbox/cluster/index.ts";
 import type { WorkerRequest } from "../request.ts";

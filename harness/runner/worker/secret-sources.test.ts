@@ -2,12 +2,12 @@ import { mkdtempDisposableSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { writeFilesIn } from "../../../fixtures/sites/write-files.ts";
+import { writeFilesIn } from "../../../fixtures/helpers/sites/write-files.ts";
 import { defineDrill, etcd, kill } from "../../index.ts";
 import { loadCode, type Runbook } from "../../runbook/index.ts";
 import { secretSourcesOf } from "./secret-sources.ts";
 
-const VAULT = readFileSync(new URL("../../../fixtures/vault/inline.txt", import.meta.url), "utf8");
+const VAULT = readFileSync(new URL("../../../fixtures/data/vault/inline.txt", import.meta.url), "utf8");
 const PLAYBOOK = "- hosts: all\n  tasks: [command: ls]";
 const drill = {
   id: "own",

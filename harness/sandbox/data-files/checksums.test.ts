@@ -5,8 +5,8 @@ import {
   referenceCrc32c,
   referenceFnv1a,
   referenceXxhash32,
-} from "../../../fixtures/inspect/checksums.ts";
-import { snapshotContent, lz4Frame } from "../../../fixtures/inspect/dqlite-folder.ts";
+} from "../../../fixtures/builders/inspect/checksums.ts";
+import { snapshotContent, lz4Frame } from "../../../fixtures/builders/inspect/dqlite-folder.ts";
 import { crc32c, crc32HighestBitFirst, fnv1a64, xxhash32 } from "./checksums.ts";
 import { unpackLz4Frame } from "./dqlite/lz4.ts";
 

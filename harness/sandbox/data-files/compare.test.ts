@@ -9,9 +9,9 @@ import {
   DEFAULT_SERVERS,
   snapshotFiles,
   type RaftEntryFields,
-} from "../../../fixtures/inspect/dqlite-folder.ts";
-import { etcdFolder, walEntries, type FolderSpec } from "../../../fixtures/inspect/etcd-folder.ts";
-import { withFlippedBits, inMemoryFolder, withoutFile, type FileContents } from "../../../fixtures/inspect/folder.ts";
+} from "../../../fixtures/builders/inspect/dqlite-folder.ts";
+import { etcdFolder, walEntries, type FolderSpec } from "../../../fixtures/builders/inspect/etcd-folder.ts";
+import { withFlippedBits, inMemoryFolder, withoutFile, type FileContents } from "../../../fixtures/builders/inspect/folder.ts";
 import { compareStores, type FolderComparison } from "./compare.ts";
 import { inspectStore, detectStoreKinds } from "./index.ts";
 import type { StoreReport } from "./report.ts";

@@ -9,11 +9,11 @@ import { fileURLToPath } from "node:url";
 import { execa } from "execa";
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
 import { folderDisk } from "../machine/disk/open-disk.ts";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { startProgram, type StartedProgram } from "../../../fixtures/live/started-program.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { startProgram, type StartedProgram } from "../../../fixtures/helpers/live/started-program.ts";
 import { openStoreFolder } from "./open-store-folder.ts";
 import { damageStore, type StoreDamage } from "../../drill/fault/catalogue/dqlite/dqlite-damage.ts";
-import { fakeCluster } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { inspectStore } from "./index.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-dqlite-damage-"));
@@ -157,7 +157,7 @@ test.for<readonly [damage: StoreDamage | null, start: Start]>([
   ["open-segment-byte", "serves without the end"],
 ])("starts dqlite without auto-recovery after %s: it %s", async ([damage, start], context) => {
   const library = join(root, "no-auto-recovery.so");
-  const source = fileURLToPath(new URL("../../../fixtures/dqlite/no-auto-recovery.c", import.meta.url));
+  const source = fileURLToPath(new URL("../../../fixtures/data/dqlite/no-auto-recovery.c", import.meta.url));
   try {
     await execa("cc", ["-shared", "-fPIC", "-o", library, source, "-ldl"]);
   } catch (error) {

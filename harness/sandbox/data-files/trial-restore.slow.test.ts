@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { afterAll, afterEach, expect, test, vi, type TestContext } from "vitest";
-import { startDrillbook, type DrillbookProcess } from "../../../fixtures/live/drillbook-process.ts";
-import { loopbackAddress, putKeys, startLoneEtcd } from "../../../fixtures/live/lone-etcd.ts";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
-import { startProgram } from "../../../fixtures/live/started-program.ts";
+import { startDrillbook, type DrillbookProcess } from "../../../fixtures/helpers/live/drillbook-process.ts";
+import { loopbackAddress, putKeys, startLoneEtcd } from "../../../fixtures/helpers/live/lone-etcd.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
+import { startProgram } from "../../../fixtures/helpers/live/started-program.ts";
 import { tryOr } from "../../core/index.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-trial-"));

@@ -5,7 +5,7 @@ import { request, type IncomingMessage, type RequestListener, type RequestOption
 import { dirname } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { startLoopbackServer, type LoopbackServer } from "../../../fixtures/tools/loopback-server.ts";
+import { startLoopbackServer, type LoopbackServer } from "../../../fixtures/fakes/tools/loopback-server.ts";
 import { systemClock } from "../../core/index.ts";
 import type { LedgerEntry } from "../../ledger/index.ts";
 import { blockedRequestRecorder } from "../machine/external-network/blocked-requests.ts";

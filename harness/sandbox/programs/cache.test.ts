@@ -2,7 +2,7 @@ import { mkdtempDisposableSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { fakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { fakeMachine } from "../../../fixtures/fakes/tools/fake-machine.ts";
 import { readCachedMetadata, stampProgram, trySaveProgramMetadata } from "./cache.ts";
 
 test("keeps a cached wrapper script valid when only its mtime changes", async () => {

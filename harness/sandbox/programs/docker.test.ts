@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { expect, test } from "vitest";
-import { engineOf, fakeEngine, type FakeEngine } from "../../../fixtures/tools/fake-engine.ts";
-import { fakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { engineOf, fakeEngine, type FakeEngine } from "../../../fixtures/fakes/tools/fake-engine.ts";
+import { fakeMachine } from "../../../fixtures/fakes/tools/fake-machine.ts";
 import { ensureImageBuilt, findEngine, ensureImage, ensureImagePulled } from "./docker.ts";
 import { inspectDocker } from "./inspect.ts";
 

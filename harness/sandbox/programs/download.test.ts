@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { inspect } from "node:util";
 import { execa } from "execa";
 import { afterAll, beforeEach, expect, test } from "vitest";
-import { startCompanyNetwork } from "../../../fixtures/tools/company-network.ts";
+import { startCompanyNetwork } from "../../../fixtures/fakes/tools/company-network.ts";
 import { fetchText, MIRROR_VARIABLE } from "./fetch-file.ts";
 import { localHost, type ObtainOptions } from "./program.ts";
 import { proxyFor } from "./proxy.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execaSync } from "execa";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { fakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { fakeMachine } from "../../../fixtures/fakes/tools/fake-machine.ts";
 import { DQLITE } from "./families.ts";
 import { inspectTools } from "./inspect.ts";
 import { extract } from "./source-debian.ts";

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { fakeMachine, type FakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { fakeMachine, type FakeMachine } from "../../../fixtures/fakes/tools/fake-machine.ts";
 import { KUBERNETES } from "./families.ts";
 import { inspectTools } from "./inspect.ts";
 import { localHost, type ToolHost } from "./program.ts";

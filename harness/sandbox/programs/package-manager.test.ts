@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { startCompanyNetwork } from "../../../fixtures/tools/company-network.ts";
+import { startCompanyNetwork } from "../../../fixtures/fakes/tools/company-network.ts";
 import { runPackageManager } from "./package-manager.ts";
 import { localHost } from "./program.ts";
 

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { execaSync } from "execa";
 import { expect, test } from "vitest";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
 import { resolvePrograms } from "./resolve.ts";
 
 test("records the version that each etcd program reports", async (context) => {

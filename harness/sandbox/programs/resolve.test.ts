@@ -13,7 +13,7 @@ import {
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { DrillError, messageOf } from "../../core/index.ts";
-import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../../fixtures/fakes/tools/fake-machine.ts";
 import { ETCD } from "./families.ts";
 import { inspectTools } from "./inspect.ts";
 import { localHost, type ResolvedProgram } from "./program.ts";

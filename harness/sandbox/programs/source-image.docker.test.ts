@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { expect, test } from "vitest";
-import { programsOrSkip } from "../../../fixtures/live/programs.ts";
+import { programsOrSkip } from "../../../fixtures/helpers/live/programs.ts";
 import { fileHash } from "../../core/index.ts";
 import { dockerCommand, findEngine } from "./docker.ts";
 import { localHost } from "./program.ts";

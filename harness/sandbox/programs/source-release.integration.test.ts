@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { execaSync } from "execa";
 import { describe, expect, test as baseTest } from "vitest";
-import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../../fixtures/fakes/tools/fake-machine.ts";
 import { PROGRAM_GROUPS } from "./families.ts";
 import { localHost } from "./program.ts";
 import { resolvePrograms, type ResolveOptions } from "./resolve.ts";

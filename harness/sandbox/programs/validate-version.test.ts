@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { fakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { fakeMachine } from "../../../fixtures/fakes/tools/fake-machine.ts";
 import { kindNodeImage } from "./kind-versions.ts";
 import { installedPrograms, resolvePrograms } from "./resolve.ts";
 import { validateVersion } from "./validate-version.ts";

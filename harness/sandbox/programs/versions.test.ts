@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../../fixtures/tools/fake-machine.ts";
+import { fakeMachine, PINNED_VERSION, type FakeMachine } from "../../../fixtures/fakes/tools/fake-machine.ts";
 import { refuseUnavailableVersion } from "./availability.ts";
 import { inspectTools } from "./inspect.ts";
 import { resolvePrograms } from "./resolve.ts";

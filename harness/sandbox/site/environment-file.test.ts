@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { execaSync } from "execa";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { parseEnvironmentFile } from "./environment-file.ts";
 
 /** It reads environment.d with systemd's parser of `EnvironmentFile=`, and prints the variables. */

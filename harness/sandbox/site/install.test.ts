@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { captureSite } from "./capture/capture-site.ts";
 import { loadSite } from "./load-site.ts";
 import type { Site } from "./site.ts";

@@ -2,7 +2,7 @@ import { chmodSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { execaSync } from "execa";
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { loadSite } from "./load-site.ts";
 import { siteJsonSchema } from "./schema.ts";
 

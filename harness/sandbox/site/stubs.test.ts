@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { definePlatform } from "../../extend.ts";
 import { etcd, kind, withBucket } from "../../index.ts";
 import { loadSite } from "./load-site.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../fixtures/helpers/sites/write-files.ts";
 import { loadSite } from "./load-site.ts";
 
 const UNIT = "hosts/kv-1/etc/systemd/system/etcd.service";

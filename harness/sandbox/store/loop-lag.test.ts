@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { manualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../../ledger/index.ts";
 import { watchLoopLag } from "./service-probes.ts";
 

@@ -1,10 +1,10 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import type { MemberWorkerData } from "../../../fixtures/cluster/member-worker.ts";
+import type { MemberWorkerData } from "../../../fixtures/fakes/cluster/member-worker.ts";
 import { systemClock } from "../../core/index.ts";
 import type { ProbeAccess } from "./store.ts";
-import { loopbackCertificates } from "../../../fixtures/certificates.ts";
+import { loopbackCertificates } from "../../../fixtures/builders/certificates.ts";
 import { runProbeThread, type ProbeThreadMessage } from "./probe-thread.ts";
 
 const SCHEDULE = { periodMs: 5, timeoutMs: 60_000 };
@@ -19,7 +19,7 @@ beforeAll(async () => {
     privateKey: server.key ?? "",
     calls,
   };
-  member = new Worker(new URL("../../../fixtures/cluster/member-worker.ts", import.meta.url), { workerData: task });
+  member = new Worker(new URL("../../../fixtures/fakes/cluster/member-worker.ts", import.meta.url), { workerData: task });
 
   const [port] = (await once(member, "message")) as [number];
   access = {

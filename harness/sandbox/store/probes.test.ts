@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../../core/index.ts";
-import { runToCompletion, manualClock, type ManualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock, type ManualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { LedgerEntry, Recorder } from "../../ledger/index.ts";
 import {
   ACKNOWLEDGED,
   fakeCluster,
   healthyStatus,
   unreachableStatus,
-} from "../../../fixtures/in-memory/fake-cluster.ts";
+} from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { startProbes } from "./probes.ts";
 
 const spec = {

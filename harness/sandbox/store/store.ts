@@ -20,7 +20,7 @@ import type { Disk, Machine, NodeDriver, ProcessStart } from "../machine/index.t
 import type { Credentials } from "./authority.ts";
 import type { Watches, WatchOptions } from "./watches.ts";
 
-/** What the drill's clients write to. Every store passes fixtures/store/contract.ts. */
+/** What the drill's clients write to. Every store passes fixtures/contracts/store.ts. */
 export interface Store {
   /** What a message calls the datastore, such as `dqlite`. */
   readonly name: string;

@@ -1,7 +1,7 @@
 // @images kind-images@1.34 quay.io/openshift/origin-etcd:4.20
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { drillVendorPage } from "../../../fixtures/live/vendor-page.ts";
+import { drillVendorPage } from "../../../fixtures/helpers/live/vendor-page.ts";
 
 /** The exit code of timeout(1). */
 const TIMED_OUT = 124;

@@ -1,6 +1,6 @@
 import { spareMachines } from "drillbook";
 import { expect, test } from "vitest";
-import { healthyStatus, unreachableStatus } from "../../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus, unreachableStatus } from "../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import type { RoleBinding } from "../../../harness/sandbox/store/store.ts";
 import { leaderAndLost, survivorAndLost } from "./roles.ts";
 

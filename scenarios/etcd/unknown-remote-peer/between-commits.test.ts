@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { machineOf } from "../../../harness/sandbox/cluster/index.ts";
-import { fakeCommittingMembers, type CommittingMembers } from "../../../fixtures/in-memory/committing-members.ts";
+import { fakeCommittingMembers, type CommittingMembers } from "../../../fixtures/fakes/in-memory/committing-members.ts";
 import { seededRandom } from "../../../harness/core/index.ts";
-import { runToCompletion, manualClock } from "../../../fixtures/in-memory/manual-clock.ts";
+import { runToCompletion, manualClock } from "../../../fixtures/fakes/in-memory/manual-clock.ts";
 import { killBetweenCommits } from "./between-commits.ts";
 
 let tempDir: string;

@@ -9,7 +9,7 @@ import {
   ROOT,
   shell,
   writeHangDrill,
-} from "../../../fixtures/live/user-project.ts";
+} from "../../../fixtures/helpers/live/user-project.ts";
 import { blocksOf } from "../../../harness/runbook/index.ts";
 
 /** The pages' code blocks that name their file in a comment. */

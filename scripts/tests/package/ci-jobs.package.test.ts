@@ -11,7 +11,7 @@ import {
   project,
   shell,
   writeQuickDrills,
-} from "../../../fixtures/live/user-project.ts";
+} from "../../../fixtures/helpers/live/user-project.ts";
 import { ownFolder } from "../../../harness/core/index.ts";
 
 const ci = mkdtempSync(join(tmpdir(), "drillbook-ci-"));

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { execa } from "execa";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { isUndecided, project, ROOT, writeQuickDrills } from "../../../fixtures/live/user-project.ts";
+import { isUndecided, project, ROOT, writeQuickDrills } from "../../../fixtures/helpers/live/user-project.ts";
 import { ownFolder } from "../../../harness/core/index.ts";
 
 const AS_MAC = `Object.defineProperties(process, { platform: { value: "darwin" }, arch: { value: "arm64" } });`;

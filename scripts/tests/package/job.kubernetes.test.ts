@@ -3,8 +3,8 @@ import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync } from "nod
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
-import { COMMIT, isUndecided, project, ROOT, shell, writeQuickDrills } from "../../../fixtures/live/user-project.ts";
-import { scratchRun } from "../../../fixtures/machine/scratch-run.ts";
+import { COMMIT, isUndecided, project, ROOT, shell, writeQuickDrills } from "../../../fixtures/helpers/live/user-project.ts";
+import { scratchRun } from "../../../fixtures/helpers/machine/scratch-run.ts";
 import { parseSuite } from "../../../harness/analysis/judge/index.ts";
 import { removeRunResources } from "../../../harness/sandbox/machine/containers/engine.ts";
 import { engineEnvironment } from "../../../harness/sandbox/machine/index.ts";
@@ -50,7 +50,7 @@ appendFileSync(
 );
 
 const setup = `${engine.client} run --rm --network=none --volume=${sharedDir}:/shared \\
-  --volume=${cacheDir}/${etcdFolder}:/programs/${etcdFolder}:ro --volume=${ROOT}/fixtures/image:/fixtures:ro \\
+  --volume=${cacheDir}/${etcdFolder}:/programs/${etcdFolder}:ro --volume=${ROOT}/fixtures/helpers/image:/fixtures:ro \\
   --volume=${volumeDir}/.drillbook-cache:/volume/cache/drillbook \\
   ${TAG} bash -ec 'bash /fixtures/seed-cache.sh; cp -r /opt/drillbook /shared/package'
 npm pack --silent --ignore-scripts ${sharedDir}/package ${ROOT}/node_modules/ms

@@ -12,8 +12,8 @@ import {
   project,
   shell,
   writeQuickDrills,
-} from "../../../fixtures/live/user-project.ts";
-import { programOrSkip } from "../../../fixtures/reports/program-or-skip.ts";
+} from "../../../fixtures/helpers/live/user-project.ts";
+import { programOrSkip } from "../../../fixtures/helpers/program-or-skip.ts";
 
 const ci = mkdtempSync(join(tmpdir(), "drillbook-nights-"));
 afterAll(() => [ci, project].forEach((folder) => rmSync(folder, { recursive: true, force: true })));

@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { execa } from "execa";
 import { expect, test, type TestContext } from "vitest";
 import { parse } from "yaml";
-import { BOT, startCommentsApi, type Comment } from "../../../fixtures/github/comments-api.ts";
+import { BOT, startCommentsApi, type Comment } from "../../../fixtures/fakes/github/comments-api.ts";
 import { findDevTool } from "../../dev-tools.ts";
 
 const TEMPLATE = new URL("../../../harness/cli/init/templates/github-pull-request.yml", import.meta.url);

@@ -11,7 +11,7 @@ import {
   ROOT,
   sampleLinesOf,
   shell,
-} from "../../../fixtures/live/user-project.ts";
+} from "../../../fixtures/helpers/live/user-project.ts";
 import { STARTER_DRILLS } from "../../../harness/runner/load/catalogue.ts";
 import { PUBLIC_MODULES } from "../../build/public-modules.ts";
 import { GENERATED_PAGES } from "../../generate-docs.ts";

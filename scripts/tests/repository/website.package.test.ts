@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { execa } from "execa";
 import { chromium } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
-import { programOrSkip } from "../../../fixtures/reports/program-or-skip.ts";
+import { programOrSkip } from "../../../fixtures/helpers/program-or-skip.ts";
 
 const WEBSITE = join(import.meta.dirname, "../../../website");
 const DIST = join(WEBSITE, ".vitepress/dist");

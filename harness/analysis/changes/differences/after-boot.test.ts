@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { withEntries } from "../../../../fixtures/ledgers/build.ts";
-import { unitState } from "../../../../fixtures/ledgers/unit-state.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { withEntries } from "../../../../fixtures/builders/ledgers/build.ts";
+import { unitState } from "../../../../fixtures/builders/ledgers/unit-state.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import { entriesOf, type Ledger, type LedgerEntry, type UnitState } from "../../../ledger/index.ts";
 import { judge } from "../../judge/index.ts";
 import { differencesOf } from "./index.ts";

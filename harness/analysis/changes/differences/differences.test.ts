@@ -1,7 +1,7 @@
 /** Judges real runs of fixtures/recordings, as recorded and with one fact changed. */
 import { expect, test } from "vitest";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
-import { mapEntries, withEntries } from "../../../../fixtures/ledgers/build.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
+import { mapEntries, withEntries } from "../../../../fixtures/builders/ledgers/build.ts";
 import { entriesOf, type Ledger } from "../../../ledger/index.ts";
 import { judgeConfigurationKept } from "../../judge/checks/configuration.ts";
 import { evidenceOf } from "../../judge/evidence.ts";

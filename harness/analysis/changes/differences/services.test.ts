@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { mapEntries, withEntries } from "../../../../fixtures/ledgers/build.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { mapEntries, withEntries } from "../../../../fixtures/builders/ledgers/build.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import {
   entriesOf,
   separateOtherServices,

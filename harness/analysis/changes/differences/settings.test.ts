@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { AT, HEADER, nodeEntry, processExited, processStarted } from "../../../../fixtures/ledgers/build.ts";
-import { statusAt } from "../../../../fixtures/ledgers/world.ts";
+import { AT, HEADER, nodeEntry, processExited, processStarted } from "../../../../fixtures/builders/ledgers/build.ts";
+import { statusAt } from "../../../../fixtures/builders/ledgers/world.ts";
 import type { LedgerEntry, MemberStatus, ProcessEntry } from "../../../ledger/index.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import type { MachineState } from "./difference.ts";

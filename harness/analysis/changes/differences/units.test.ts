@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { HEADER } from "../../../../fixtures/ledgers/build.ts";
+import { HEADER } from "../../../../fixtures/builders/ledgers/build.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import type { ComparedMachine, MachineState } from "./difference.ts";
 import { unitDifferences } from "./units.ts";

@@ -1,7 +1,7 @@
 /** Tests the mistakes about backups, starts and restores in situations that only look like them. */
 import { expect, test } from "vitest";
-import { mapEntries, patchEntries } from "../../../../fixtures/ledgers/edit.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { mapEntries, patchEntries } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import { entriesOf, type Ledger, type TlsFile } from "../../../ledger/index.ts";
 import { judge, type Cause } from "../../judge/index.ts";
 

@@ -3,8 +3,8 @@
  * a situation. The rule must then stay silent, give no fix, or give one that holds there.
  */
 import { expect, test } from "vitest";
-import { mapEntries, patchEntries, patchStatuses, withEntries } from "../../../../fixtures/ledgers/edit.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { mapEntries, patchEntries, patchStatuses, withEntries } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import {
   entriesOf,
   type EntryOf,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { LedgerEntry, ProcessEntry } from "../../../ledger/index.ts";
-import { healthyStatus, unreachableStatus } from "../../../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus, unreachableStatus } from "../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { findRepliesWithoutProcess } from "./preconditions.ts";
 
 const process = (event: ProcessEntry["event"], atMs: number, pid: number): LedgerEntry => {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { AT, mapEntries, patchEntries, withEntries } from "../../../../fixtures/ledgers/build.ts";
-import { fileChange, fileState } from "../../../../fixtures/ledgers/file-entries.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
-import { ledgerWithBackup, SAVE_STEP, snapshotAt } from "../../../../fixtures/ledgers/with-backup.ts";
-import { unreachableNodeStatus } from "../../../../fixtures/ledgers/world.ts";
+import { AT, mapEntries, patchEntries, withEntries } from "../../../../fixtures/builders/ledgers/build.ts";
+import { fileChange, fileState } from "../../../../fixtures/builders/ledgers/file-entries.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
+import { ledgerWithBackup, SAVE_STEP, snapshotAt } from "../../../../fixtures/builders/ledgers/with-backup.ts";
+import { unreachableNodeStatus } from "../../../../fixtures/builders/ledgers/world.ts";
 import { entriesOf, type Ledger } from "../../../ledger/index.ts";
 import { backupStartOf } from "../../measure/index.ts";
 import { judge } from "../index.ts";

@@ -1,7 +1,7 @@
 /** Tests when a failed upgrade counts against the runbook. */
-import { mapEntries, healthyLedger, without, withEntries } from "../../../../fixtures/ledgers/build.ts";
-import { withSpec } from "../../../../fixtures/ledgers/edit.ts";
-import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/ledgers/planted.ts";
+import { mapEntries, healthyLedger, without, withEntries } from "../../../../fixtures/builders/ledgers/build.ts";
+import { withSpec } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { EntryOf, Ledger, UpgradedMember } from "../../../ledger/index.ts";
 
 const healthy = healthyLedger();

@@ -1,7 +1,7 @@
 /** Tests what holds for every check. Planted bugs are in files of their own. */
 import { expect, test } from "vitest";
-import { AT, cutAt, healthyLedger } from "../../../../fixtures/ledgers/build.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
+import { AT, cutAt, healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { CheckId, Ledger } from "../../../ledger/index.ts";
 import { CHECKS, judge } from "../index.ts";
 
@@ -18,7 +18,7 @@ test("passes every check on the healthy ledger", () => {
   expect(result.outcome).toBe("passed");
 });
 
-// That every check is caught out by a defect of its own is proven in fixtures/mutants/matrix.test.ts.
+// That every check is caught out by a defect of its own is proven in fixtures/suites/mutants/matrix.test.ts.
 test("describes what each check proves and why, in full sentences", () => {
   for (const { reason, proves } of Object.values(CHECKS)) {
     expect(proves).toMatch(/^[A-Z].*\.$/);

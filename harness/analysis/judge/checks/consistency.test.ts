@@ -7,8 +7,8 @@ import {
   without,
   withReadBackKeys,
   withValue,
-} from "../../../../fixtures/ledgers/build.ts";
-import { registerPlantedBugTests } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { registerPlantedBugTests } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { Ledger, OperationEntry } from "../../../ledger/index.ts";
 import { keyHistories, type WriteEntry } from "../writes/key-histories.ts";
 

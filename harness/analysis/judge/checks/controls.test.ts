@@ -10,15 +10,15 @@ import {
   withoutReadBackKeys,
   withSpec,
   withEntries,
-} from "../../../../fixtures/ledgers/build.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
 import {
   selfHealedLedger,
   noFaultLedger,
   noRecoveryLedger,
   recoveryOnlyLedger,
   restartOnlyLedger,
-} from "../../../../fixtures/ledgers/controls.ts";
-import { findingOf, registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/controls.ts";
+import { findingOf, registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { CheckId, CheckSpec, ControlSpec, ExpectedSideEffects, Ledger, StepEntry } from "../../../ledger/index.ts";
 import { judge } from "../index.ts";
 

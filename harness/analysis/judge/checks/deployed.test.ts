@@ -7,9 +7,9 @@ import {
   withCheck,
   withEntries,
   without,
-} from "../../../../fixtures/ledgers/build.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
-import { ledgerWithWorkload, withPodsAfter } from "../../../../fixtures/ledgers/with-workload.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
+import { ledgerWithWorkload, withPodsAfter } from "../../../../fixtures/builders/ledgers/with-workload.ts";
 import type { EntryOf, Ledger } from "../../../ledger/index.ts";
 import { workloadDrift } from "../../changes/index.ts";
 

@@ -8,9 +8,9 @@ import {
   withEntries,
   without,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { withFailedProbes } from "../../../../fixtures/ledgers/edit.ts";
-import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { withFailedProbes } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { Actor, FaultEntry, ProcessEntry } from "../../../ledger/index.ts";
 
 const healthy = healthyLedger();

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { memoryLedger } from "../../../../fixtures/in-memory/ledger.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { memoryLedger } from "../../../../fixtures/fakes/in-memory/ledger.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import type { EntryOf, LedgerEntry } from "../../../ledger/index.ts";
 import type { CheckResult } from "../check.ts";
 import type { Evidence } from "../evidence.ts";

@@ -24,7 +24,7 @@ import { VOLUME_CHECKS } from "./volumes.ts";
 import { WATCH_CHECKS } from "./watches.ts";
 
 /**
- * All checks by id. To add one, put it in the file for its topic and add a bug for it to fixtures/mutants. Then run
+ * All checks by id. To add one, put it in the file for its topic and add a bug for it to fixtures/suites/mutants. Then run
  * `npx vitest run invariants -u`, `npx vitest run judge/result -u` and `npm run generate-docs`: they regenerate
  * the list of ids and the documents.
  */

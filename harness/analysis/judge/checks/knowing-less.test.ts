@@ -10,16 +10,16 @@ import {
   withEntries,
   withoutReadBackKeys,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
 import {
   noFaultLedger,
   noRecoveryLedger,
   recoveryOnlyLedger,
   restartOnlyLedger,
-} from "../../../../fixtures/ledgers/controls.ts";
-import { withRollbackTo } from "../../../../fixtures/ledgers/rolled-back.ts";
-import { MUTANTS } from "../../../../fixtures/mutants/index.ts";
-import { findingOf, findingText } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/controls.ts";
+import { withRollbackTo } from "../../../../fixtures/builders/ledgers/rolled-back.ts";
+import { MUTANTS } from "../../../../fixtures/suites/mutants/index.ts";
+import { findingOf, findingText } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { CheckId, Ledger, MemberStatus, OperationEntry, RestartEntry } from "../../../ledger/index.ts";
 import { judge, type DrillResult } from "../index.ts";
 

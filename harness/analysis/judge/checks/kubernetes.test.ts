@@ -6,10 +6,10 @@ import {
   patchStatuses,
   withCheck,
   withEntries,
-} from "../../../../fixtures/ledgers/build.ts";
-import { withExpectedFailures } from "../../../../fixtures/ledgers/expected-failures.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
-import { MUTANTS } from "../../../../fixtures/mutants/index.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { withExpectedFailures } from "../../../../fixtures/builders/ledgers/expected-failures.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
+import { MUTANTS } from "../../../../fixtures/suites/mutants/index.ts";
 import type { Ledger } from "../../../ledger/index.ts";
 import { judge } from "../judge.ts";
 

@@ -1,6 +1,6 @@
 /** Only a stall of the probe loop excuses a probe that is answered after its timeout. */
 import { expect, test } from "vitest";
-import { mapEntries, healthyLedger, withEntries, without } from "../../../../fixtures/ledgers/build.ts";
+import { mapEntries, healthyLedger, withEntries, without } from "../../../../fixtures/builders/ledgers/build.ts";
 import type { Ledger } from "../../../ledger/index.ts";
 import { judge } from "../judge.ts";
 

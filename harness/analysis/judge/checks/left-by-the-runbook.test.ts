@@ -10,15 +10,15 @@ import {
   without,
   withEntries,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { clientUrl, peerUrl } from "../../../../fixtures/ledgers/header.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { clientUrl, peerUrl } from "../../../../fixtures/builders/ledgers/header.ts";
 import {
   findingOf,
   findingText,
   registerPlantedBugTests,
   type ExpectedText,
   type PlantedBugCase,
-} from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { CheckId, EntryOf, Ledger, MemberStatus, ProcessEntry, RestartEntry } from "../../../ledger/index.ts";
 import { etcdConfiguration } from "../../../platforms/etcd/layout.ts";
 import { judge, type Finding } from "../index.ts";

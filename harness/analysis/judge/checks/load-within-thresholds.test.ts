@@ -1,8 +1,8 @@
 /** A threshold counts after the recovery, and only if it held before the fault. */
 import { expect, test } from "vitest";
-import { mapEntries, without } from "../../../../fixtures/ledgers/edit.ts";
-import { PASSING_LATENCIES, ledgerWithLoad } from "../../../../fixtures/ledgers/with-load.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
+import { mapEntries, without } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { PASSING_LATENCIES, ledgerWithLoad } from "../../../../fixtures/builders/ledgers/with-load.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { Ledger } from "../../../ledger/index.ts";
 import { judge } from "../judge.ts";
 

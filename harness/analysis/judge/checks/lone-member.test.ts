@@ -1,8 +1,8 @@
 /** Which peer URLs a restore may give to the only member. */
 import { expect, test } from "vitest";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
-import { mapEntries, withEntries } from "../../../../fixtures/ledgers/build.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
+import { mapEntries, withEntries } from "../../../../fixtures/builders/ledgers/build.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
 import { DEFAULT_PEER_URL } from "../../changes/index.ts";
 import { entriesOf, type EntryOf, type Ledger } from "../../../ledger/index.ts";
 import { judge } from "../judge.ts";

@@ -7,9 +7,9 @@ import {
   healthyLedger,
   without,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { patchStatuses } from "../../../../fixtures/ledgers/edit.ts";
-import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { patchStatuses } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { OperationEntry } from "../../../ledger/index.ts";
 
 const healthy = healthyLedger();

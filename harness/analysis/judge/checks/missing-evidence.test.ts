@@ -12,9 +12,9 @@ import {
   without,
   withReadBackKeys,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { registerPlantedBugTests } from "../../../../fixtures/ledgers/planted.ts";
-import { ledgerWithBackup, SAVE_STEP, snapshotAt } from "../../../../fixtures/ledgers/with-backup.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { registerPlantedBugTests } from "../../../../fixtures/builders/ledgers/planted.ts";
+import { ledgerWithBackup, SAVE_STEP, snapshotAt } from "../../../../fixtures/builders/ledgers/with-backup.ts";
 import type { CheckId, EntryOf, Ledger, LedgerEntry } from "../../../ledger/index.ts";
 
 const HEALTHY = healthyLedger();

@@ -1,8 +1,8 @@
-import { healthyLedger } from "../../../../fixtures/ledgers/build.ts";
-import { withCheck, withEntries } from "../../../../fixtures/ledgers/edit.ts";
-import { registerPlantedBugTests } from "../../../../fixtures/ledgers/planted.ts";
-import { comparedKeys, ledgerWithNewMember } from "../../../../fixtures/ledgers/with-new-member.ts";
-import { AT } from "../../../../fixtures/ledgers/world.ts";
+import { healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
+import { withCheck, withEntries } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { registerPlantedBugTests } from "../../../../fixtures/builders/ledgers/planted.ts";
+import { comparedKeys, ledgerWithNewMember } from "../../../../fixtures/builders/ledgers/with-new-member.ts";
+import { AT } from "../../../../fixtures/builders/ledgers/world.ts";
 import type { DataDirectory, EntryOf, Ledger } from "../../../ledger/index.ts";
 
 const CHECK = "new-member-gets-data";

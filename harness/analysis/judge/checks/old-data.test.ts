@@ -1,13 +1,13 @@
 /** Tests the check of lost members that return with their old data. */
 import { describe } from "vitest";
-import { AT, mapEntries, entriesOf, healthyLedger, without, withEntries } from "../../../../fixtures/ledgers/build.ts";
+import { AT, mapEntries, entriesOf, healthyLedger, without, withEntries } from "../../../../fixtures/builders/ledgers/build.ts";
 import {
   returningMembersLedger,
   LOST_NODES,
   ledgerWithFencedMembers,
   splitBrainLedger,
-} from "../../../../fixtures/ledgers/returning-members.ts";
-import { registerPlantedBugTests } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/returning-members.ts";
+import { registerPlantedBugTests } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { Ledger, MemberStatus, OldDataAttempt, OldDataEntry } from "../../../ledger/index.ts";
 import type { Finding } from "../index.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { entriesOf, healthyLedger } from "../../../../fixtures/ledgers/build.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
+import { entriesOf, healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
 
 test("judges the logs if Drillbook is slow to continue after the observers have stopped", () => {
   const healthy = healthyLedger();

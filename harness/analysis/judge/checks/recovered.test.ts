@@ -7,9 +7,9 @@ import {
   withEntries,
   without,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { withFailedProbes, patchStatuses } from "../../../../fixtures/ledgers/edit.ts";
-import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { withFailedProbes, patchStatuses } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
 
 const healthy = healthyLedger();
 

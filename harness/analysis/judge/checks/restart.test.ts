@@ -5,8 +5,8 @@ import {
   patchEntries,
   patchStatuses,
   withFailedProbes,
-} from "../../../../fixtures/ledgers/build.ts";
-import { registerPlantedBugTests } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { registerPlantedBugTests } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { Ledger } from "../../../ledger/index.ts";
 
 const CHECK = "survives-rolling-restart";

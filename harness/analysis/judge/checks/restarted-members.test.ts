@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { mapEntries, entriesOf, healthyLedger, without } from "../../../../fixtures/ledgers/build.ts";
+import { mapEntries, entriesOf, healthyLedger, without } from "../../../../fixtures/builders/ledgers/build.ts";
 import type { Ledger, ProcessEntry } from "../../../ledger/index.ts";
 import { judge } from "../index.ts";
 

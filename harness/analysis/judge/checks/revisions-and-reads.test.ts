@@ -1,8 +1,8 @@
 /** Tests wrong revisions, reads that no write explains, wrong client URLs and an early alert. */
 import { describe, expect, test } from "vitest";
-import { AT, mapEntries, entriesOf, healthyLedger, withEntries, withSpec } from "../../../../fixtures/ledgers/build.ts";
-import { withRollbackTo } from "../../../../fixtures/ledgers/rolled-back.ts";
-import { findingOf, findingText } from "../../../../fixtures/ledgers/planted.ts";
+import { AT, mapEntries, entriesOf, healthyLedger, withEntries, withSpec } from "../../../../fixtures/builders/ledgers/build.ts";
+import { withRollbackTo } from "../../../../fixtures/builders/ledgers/rolled-back.ts";
+import { findingOf, findingText } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { CheckId, Ledger, ListedMember, OperationEntry } from "../../../ledger/index.ts";
 import { judge, type Finding } from "../index.ts";
 

@@ -1,9 +1,9 @@
 /** Tests the checks that the runbook's roles are resolved and that all its steps ran. */
 import type { Ledger, LedgerEntry, StepEntry } from "../../../ledger/index.ts";
 import { expect, test } from "vitest";
-import { mapEntries, healthyLedger, without, withSpec } from "../../../../fixtures/ledgers/build.ts";
+import { mapEntries, healthyLedger, without, withSpec } from "../../../../fixtures/builders/ledgers/build.ts";
 import { judge } from "../judge.ts";
-import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/ledgers/planted.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
 
 const healthy = healthyLedger();
 

@@ -1,12 +1,12 @@
 /** Tests the check of a second cluster that the drill must leave alone. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { AT, withEntries, without } from "../../../../fixtures/ledgers/build.ts";
+import { AT, withEntries, without } from "../../../../fixtures/builders/ledgers/build.ts";
 import {
   mapSecondCluster,
   withoutSecondClusterEntries,
   twoClusterLedger,
-} from "../../../../fixtures/ledgers/second-cluster.ts";
+} from "../../../../fixtures/builders/ledgers/second-cluster.ts";
 import type { PerClusterEntry, Ledger, LedgerEntry, MemberStatus } from "../../../ledger/index.ts";
 import { judge, lostKeysText, type Finding } from "../index.ts";
 

@@ -1,7 +1,7 @@
 /** Compares the service in each measurement window with the promise. */
 import { expect, test } from "vitest";
-import { localReadsLedger, MEASUREMENT_WINDOW } from "../../../../fixtures/ledgers/shrinking.ts";
-import { mapEntries, withEntries, without } from "../../../../fixtures/ledgers/edit.ts";
+import { localReadsLedger, MEASUREMENT_WINDOW } from "../../../../fixtures/builders/ledgers/shrinking.ts";
+import { mapEntries, withEntries, without } from "../../../../fixtures/builders/ledgers/edit.ts";
 import type { Ledger, PromisedService, ServiceReadEntry } from "../../../ledger/index.ts";
 import { judge } from "../judge.ts";
 import type { Finding } from "../result/result.ts";

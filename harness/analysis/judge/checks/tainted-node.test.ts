@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { entriesOf, withEntries, without } from "../../../../fixtures/ledgers/build.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { entriesOf, withEntries, without } from "../../../../fixtures/builders/ledgers/build.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import type { EntryOf } from "../../../ledger/index.ts";
 import { renderVerdict, runReport } from "../../report/index.ts";
 import { judge } from "../judge.ts";

@@ -1,8 +1,8 @@
 /** Noise makes a recovery look longer. The made-up recovery takes 7.94 to 8.01 s. */
 import { describe, expect, test } from "vitest";
-import { AT, entriesOf, healthyLedger } from "../../../../fixtures/ledgers/build.ts";
-import { patchEntries, withEntries, without, withSpec } from "../../../../fixtures/ledgers/edit.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
+import { AT, entriesOf, healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
+import { patchEntries, withEntries, without, withSpec } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { Ledger, RunbookRecord } from "../../../ledger/index.ts";
 import { renderVerdict, runReport } from "../../report/index.ts";
 import { classifyRun } from "../../rto/rto.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { patchEntries, RUNBOOK_RECORD, without } from "../../../../fixtures/ledgers/build.ts";
-import { registerPlantedBugTests } from "../../../../fixtures/ledgers/planted.ts";
-import { ledgerWithClaim, withNewVolume } from "../../../../fixtures/ledgers/with-claim.ts";
+import { patchEntries, RUNBOOK_RECORD, without } from "../../../../fixtures/builders/ledgers/build.ts";
+import { registerPlantedBugTests } from "../../../../fixtures/builders/ledgers/planted.ts";
+import { ledgerWithClaim, withNewVolume } from "../../../../fixtures/builders/ledgers/with-claim.ts";
 import type { Ledger } from "../../../ledger/index.ts";
 import { runReport } from "../../report/index.ts";
 import { judge } from "../judge.ts";

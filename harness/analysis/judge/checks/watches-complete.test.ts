@@ -8,14 +8,14 @@ import {
   without,
   withEntries,
   type EntryOf,
-} from "../../../../fixtures/ledgers/build.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
 import {
   expectText,
   registerPlantedBugTests,
   findingOf,
   findingText,
   type ExpectedText,
-} from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { DrillSpec, Ledger, WatchEvent } from "../../../ledger/index.ts";
 import type { Finding } from "../index.ts";
 

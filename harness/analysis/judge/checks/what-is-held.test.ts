@@ -9,10 +9,10 @@ import {
   withReadBackKeys,
   without,
   withoutReadBackKeys,
-} from "../../../../fixtures/ledgers/build.ts";
-import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../../../fixtures/ledgers/edit.ts";
-import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/ledgers/planted.ts";
-import { MUTANTS } from "../../../../fixtures/mutants/index.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
+import { MUTANTS } from "../../../../fixtures/suites/mutants/index.ts";
 import {
   DATABASE_CORRUPT,
   MARKER_MISSING,

@@ -8,8 +8,8 @@ import {
   without,
   withEntries,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { findingOf, registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { findingOf, registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { Ledger, OperationEntry } from "../../../ledger/index.ts";
 import { judge } from "../judge.ts";
 

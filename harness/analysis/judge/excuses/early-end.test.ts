@@ -1,7 +1,7 @@
 /** Edits the recording of a member that stays down, as if the drill had given up for lack of a change. */
 import { expect, test } from "vitest";
-import { patchEntries } from "../../../../fixtures/ledgers/build.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { patchEntries } from "../../../../fixtures/builders/ledgers/build.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import type { Ledger, WaitSubject } from "../../../ledger/index.ts";
 import { describeWaitEnd } from "../../report/wait-end.ts";
 import { judge } from "../judge.ts";

@@ -10,9 +10,9 @@ import {
   withFailedProbes,
   without,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { MEMBER_ENTRY_SAMPLES } from "../../../../fixtures/ledgers/member-entries.ts";
-import { ledgerWithBackup, SAVE_STEP, snapshotAt } from "../../../../fixtures/ledgers/with-backup.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { MEMBER_ENTRY_SAMPLES } from "../../../../fixtures/builders/ledgers/member-entries.ts";
+import { ledgerWithBackup, SAVE_STEP, snapshotAt } from "../../../../fixtures/builders/ledgers/with-backup.ts";
 import type { EntryOf, Ledger, LedgerEntry, OperationEntry, StepEntry } from "../../../ledger/index.ts";
 import { evidenceOf } from "../evidence.ts";
 import type { LostWrite } from "../writes/loss-ranges.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger, mapEntries, patchEntries, withEntries } from "../../../../fixtures/ledgers/build.ts";
+import { healthyLedger, mapEntries, patchEntries, withEntries } from "../../../../fixtures/builders/ledgers/build.ts";
 import { entriesOf, type EntryOf, type Ledger } from "../../../ledger/index.ts";
 import { runReport } from "../../report/run-report.ts";
 import { judge } from "../judge.ts";

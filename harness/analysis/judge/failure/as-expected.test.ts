@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { healthyLedger } from "../../../../fixtures/ledgers/build.ts";
-import { expectedFailure } from "../../../../fixtures/ledgers/expected-failures.ts";
+import { healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
+import { expectedFailure } from "../../../../fixtures/builders/ledgers/expected-failures.ts";
 import {
   mapEntries,
   cutAt,
@@ -9,9 +9,9 @@ import {
   withEntries,
   withoutReadBackKeys,
   withSpec,
-} from "../../../../fixtures/ledgers/edit.ts";
-import { MUTANTS } from "../../../../fixtures/mutants/index.ts";
-import { withoutCommands } from "../../../../fixtures/verdicts/without-commands.ts";
+} from "../../../../fixtures/builders/ledgers/edit.ts";
+import { MUTANTS } from "../../../../fixtures/suites/mutants/index.ts";
+import { withoutCommands } from "../../../../fixtures/suites/verdicts/without-commands.ts";
 import type { CheckId, Ledger, StepEntry } from "../../../ledger/index.ts";
 import { asExpected } from "./as-expected.ts";
 import { evidenceOf, findStoppingStep } from "../evidence.ts";

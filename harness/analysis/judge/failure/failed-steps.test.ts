@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { healthyLedger, mapEntries, withEntries, without } from "../../../../fixtures/ledgers/build.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { healthyLedger, mapEntries, withEntries, without } from "../../../../fixtures/builders/ledgers/build.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import { entriesOf, type Ledger, type StepEntry } from "../../../ledger/index.ts";
 import { judge } from "../judge.ts";
 

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../../fixtures/ledgers/build.ts";
-import { withSpec } from "../../../../fixtures/ledgers/edit.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
-import { MUTANTS } from "../../../../fixtures/mutants/index.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
+import { withSpec } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
+import { MUTANTS } from "../../../../fixtures/suites/mutants/index.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import { renderPage } from "../../report/html/page.ts";
 import { runReport } from "../../report/index.ts";
 import { renderJunit } from "../../report/junit.ts";

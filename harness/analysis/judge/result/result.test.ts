@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../../fixtures/ledgers/build.ts";
+import { healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
 import { judge, parseResult, resultJsonSchema, serializeResult } from "../index.ts";
 
 // `npx vitest run harness/analysis/judge/result/result.test.ts -u` writes it anew after a wanted change.

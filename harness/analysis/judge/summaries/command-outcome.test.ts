@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { sampleResult } from "../../../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../../../fixtures/builders/reports/hand-made-result.ts";
 import type { Outcome } from "../../../core/index.ts";
 import { commandOutcomeOf, exitCodeOfSuite } from "./command-outcome.ts";
 import { runRecord, unstartedRun, type RunRecord } from "./run-record.ts";

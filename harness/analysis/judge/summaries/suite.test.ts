@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { sampleResult } from "../../../../fixtures/reports/hand-made-result.ts";
-import { schemaErrors } from "../../../../fixtures/reports/published-schema.ts";
+import { sampleResult } from "../../../../fixtures/builders/reports/hand-made-result.ts";
+import { schemaErrors } from "../../../../fixtures/helpers/published-schema.ts";
 import { OUTCOMES_WORST_FIRST, type Outcome } from "../../../core/index.ts";
 import { CONTROLS, isInShard, type CheckId } from "../../../ledger/index.ts";
 import type { ExpectedResult, DrillResult, Finding, RecoveryTime } from "../result/result.ts";

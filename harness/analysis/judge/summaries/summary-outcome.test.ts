@@ -1,9 +1,9 @@
 /** Generates sets of judged runs, and checks that a summary's outcome is never better than that of its runs. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { healthyLedger } from "../../../../fixtures/ledgers/build.ts";
-import { patchEntries, withSpec } from "../../../../fixtures/ledgers/edit.ts";
-import { MUTANTS } from "../../../../fixtures/mutants/index.ts";
+import { healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
+import { patchEntries, withSpec } from "../../../../fixtures/builders/ledgers/edit.ts";
+import { MUTANTS } from "../../../../fixtures/suites/mutants/index.ts";
 import { judge, judgeSuite, runRecord, type DrillResult } from "../index.ts";
 import type { CheckId, Ledger } from "../../../ledger/index.ts";
 import { compareOutcomes, OUTCOME_BY_VERDICT } from "../../compare/compare.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { HEADER } from "../../../../fixtures/ledgers/build.ts";
-import { historyFromShorthand } from "../../../../fixtures/ledgers/short-history.ts";
+import { HEADER } from "../../../../fixtures/builders/ledgers/build.ts";
+import { historyFromShorthand } from "../../../../fixtures/builders/ledgers/short-history.ts";
 import type { StoredKey } from "../../../ledger/index.ts";
 import { analyzeKeys, type Facts, type KeyAnalysis } from "./analyze-keys.ts";
 import { keyHistories, type WriteEntry } from "./key-histories.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { AT, mapEntries } from "../../../../fixtures/ledgers/build.ts";
-import { ledgerWithApplication, type Story } from "../../../../fixtures/ledgers/with-application.ts";
+import { AT, mapEntries } from "../../../../fixtures/builders/ledgers/build.ts";
+import { ledgerWithApplication, type Story } from "../../../../fixtures/builders/ledgers/with-application.ts";
 import type { ApplicationPass } from "../../measure/index.ts";
 import { evidenceOf } from "../evidence.ts";
 import { applicationFiguresOf, auditApplication } from "./application-audit.ts";

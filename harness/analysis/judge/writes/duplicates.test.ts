@@ -7,8 +7,8 @@ import {
   healthyLedger,
   withReadBackKeys,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { historyFromShorthand as history } from "../../../../fixtures/ledgers/short-history.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { historyFromShorthand as history } from "../../../../fixtures/builders/ledgers/short-history.ts";
 import type { StoredKey, Ledger } from "../../../ledger/index.ts";
 import { findDuplicatePut } from "./analyze-keys.ts";
 import { explainKey, type WriteEntry } from "./key-histories.ts";

@@ -1,6 +1,6 @@
 /** Planted ledgers: all members have lost their data, and have restarted empty before the runbook. */
 import { expect, test } from "vitest";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import {
   AT,
   entriesOf,
@@ -10,8 +10,8 @@ import {
   without,
   withoutReadBackKeys,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
 import { clusterChanges } from "../../changes/index.ts";
 import type { Ledger, LedgerEntry } from "../../../ledger/index.ts";
 import { runReport } from "../../report/index.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { historyFromShorthand as history } from "../../../../fixtures/ledgers/short-history.ts";
+import { historyFromShorthand as history } from "../../../../fixtures/builders/ledgers/short-history.ts";
 import type { StoredKey } from "../../../ledger/index.ts";
 import { explainKey } from "./key-histories.ts";
 

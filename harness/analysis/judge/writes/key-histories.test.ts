@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { HEADER, nodeEntry, processExited, processStarted } from "../../../../fixtures/ledgers/build.ts";
-import { historyFromShorthand } from "../../../../fixtures/ledgers/short-history.ts";
+import { HEADER, nodeEntry, processExited, processStarted } from "../../../../fixtures/builders/ledgers/build.ts";
+import { historyFromShorthand } from "../../../../fixtures/builders/ledgers/short-history.ts";
 import type { LedgerEntry } from "../../../ledger/index.ts";
 import {
   describeMissingOperations,

@@ -8,7 +8,7 @@ import {
   withReadBackKeys,
   without,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
 import type { Ledger, OperationEntry } from "../../../ledger/index.ts";
 import { judge, type WriteTotals } from "../index.ts";
 import type { WriteEntry } from "./key-histories.ts";

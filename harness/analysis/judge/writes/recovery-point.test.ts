@@ -9,10 +9,10 @@ import {
   withEntries,
   without,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { findingOf } from "../../../../fixtures/ledgers/planted.ts";
-import { withRollbackTo } from "../../../../fixtures/ledgers/rolled-back.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
+import { withRollbackTo } from "../../../../fixtures/builders/ledgers/rolled-back.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import type { DrillSpec, EntryOf, Ledger, LedgerEntry, StepEntry } from "../../../ledger/index.ts";
 import type { Timeline } from "../../measure/index.ts";
 import { judge } from "../index.ts";

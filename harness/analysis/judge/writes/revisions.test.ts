@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { createRevisionKeySet, revisionOf } from "./revision.ts";
 
 import fc from "fast-check";
-import "../../../../fixtures/property-seed.ts";
+import "../../../../fixtures/helpers/vitest/property-seed.ts";
 
 /** Around the border of what a double holds, and beyond 64 bits. */
 const decimals = fc.oneof(

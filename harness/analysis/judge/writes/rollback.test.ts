@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { HEADER } from "../../../../fixtures/ledgers/build.ts";
-import { historyFromShorthand } from "../../../../fixtures/ledgers/short-history.ts";
+import { HEADER } from "../../../../fixtures/builders/ledgers/build.ts";
+import { historyFromShorthand } from "../../../../fixtures/builders/ledgers/short-history.ts";
 import type { OperationEntry } from "../../../ledger/index.ts";
 import type { Timeline } from "../../measure/index.ts";
 import type { Facts } from "./analyze-keys.ts";

@@ -8,8 +8,8 @@ import {
   without,
   withoutReadBackKeys,
   withSpec,
-} from "../../../../fixtures/ledgers/build.ts";
-import { ledgerWithBackup } from "../../../../fixtures/ledgers/with-backup.ts";
+} from "../../../../fixtures/builders/ledgers/build.ts";
+import { ledgerWithBackup } from "../../../../fixtures/builders/ledgers/with-backup.ts";
 import type { Ledger, OperationEntry } from "../../../ledger/index.ts";
 import { measureRecovery } from "../../measure/index.ts";
 import { keyHistories } from "./key-histories.ts";

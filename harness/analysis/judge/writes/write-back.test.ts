@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
-import { entriesOf, healthyLedger, mapEntries, withSpec } from "../../../../fixtures/ledgers/build.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
+import { entriesOf, healthyLedger, mapEntries, withSpec } from "../../../../fixtures/builders/ledgers/build.ts";
 import type { Ledger } from "../../../ledger/index.ts";
 import type { Timeline } from "../../measure/index.ts";
 import { evidenceOf } from "../evidence.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { sampleResult } from "../../../../fixtures/reports/hand-made-result.ts";
+import { sampleResult } from "../../../../fixtures/builders/reports/hand-made-result.ts";
 import { judgeSuite, unstartedRun, runRecord, type SuiteResult } from "../../judge/index.ts";
 import { renderSuitePage } from "./page.ts";
 import { renderSuiteJunit, renderSuiteSummary, renderSuiteVerdict } from "./suite.ts";

@@ -3,9 +3,9 @@ import { chmodSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { readFiles } from "../../../../fixtures/sites/read-files.ts";
-import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
-import { capturedTerminal } from "../../../../fixtures/workers/captured-terminal.ts";
+import { readFiles } from "../../../../fixtures/helpers/sites/read-files.ts";
+import { writeFiles } from "../../../../fixtures/helpers/sites/write-files.ts";
+import { capturedTerminal } from "../../../../fixtures/fakes/workers/captured-terminal.ts";
 import { capture } from "../capture.ts";
 
 type Files = Readonly<Record<string, string>>;
@@ -15,7 +15,7 @@ const OUTDATED = "may be out of date";
 
 /** @param found for each lookup, one result for all hosts, or one for each. */
 function answerOf(host: string, found: Files): string {
-  const files = readFiles(join(import.meta.dirname, "../../../../fixtures/sites/yaml/hosts", host));
+  const files = readFiles(join(import.meta.dirname, "../../../../fixtures/data/sites/yaml/hosts", host));
   const fileLines = Object.entries(files).flatMap(([path, text]) => [`file /${path}`, text.replaceAll(/^/gm, "|")]);
   const results = Object.entries(found).map(
     ([key, all]) => `found ${key} ${all.split(" ")[HOSTS.indexOf(host)] ?? all}`,

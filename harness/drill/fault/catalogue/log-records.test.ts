@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { walRecordsOf } from "./member-files.ts";
-import "../../../../fixtures/property-seed.ts";
+import "../../../../fixtures/helpers/vitest/property-seed.ts";
 
 /** A record as etcd frames it (server/storage/wal/encoder.go, encodeFrameSize). */
 function framed(data: Uint8Array): Buffer {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { memoryLedger } from "../../../../fixtures/in-memory/ledger.ts";
-import { entriesOf, withEntries, withSpec } from "../../../../fixtures/ledgers/build.ts";
-import { readRecording } from "../../../../fixtures/verdicts/recordings.ts";
+import { memoryLedger } from "../../../../fixtures/fakes/in-memory/ledger.ts";
+import { entriesOf, withEntries, withSpec } from "../../../../fixtures/builders/ledgers/build.ts";
+import { readRecording } from "../../../../fixtures/suites/verdicts/recordings.ts";
 import { applicationHistoryOf, lossIn, lostSpanMs } from "../../../analysis/measure/index.ts";
 import type { RunContext } from "../../../core/index.ts";
 import type { EntryOf } from "../../../ledger/index.ts";

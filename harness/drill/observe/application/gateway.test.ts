@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { manualClock } from "../../../../fixtures/in-memory/manual-clock.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { manualClock } from "../../../../fixtures/fakes/in-memory/manual-clock.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import { followWorkingGateway } from "./gateway.ts";
 
 type Answer = "accepted" | "none" | "refused";

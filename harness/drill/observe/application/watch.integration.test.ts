@@ -3,9 +3,9 @@ import { appendFileSync, mkdtempDisposableSync, readFileSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test as base, describe, expect, vi } from "vitest";
-import { expiredDeadline } from "../../../../fixtures/in-memory/deadline.ts";
-import { memoryLedger } from "../../../../fixtures/in-memory/ledger.ts";
-import { HEADER } from "../../../../fixtures/ledgers/header.ts";
+import { expiredDeadline } from "../../../../fixtures/fakes/in-memory/deadline.ts";
+import { memoryLedger } from "../../../../fixtures/fakes/in-memory/ledger.ts";
+import { HEADER } from "../../../../fixtures/builders/ledgers/header.ts";
 import { runSecrets, seededRandom, systemClock } from "../../../core/index.ts";
 import type { ApiCall } from "../kubernetes/application.ts";
 import { ApplicationProcess } from "./process.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { verdictOf } from "../../../../fixtures/live/own-drill.ts";
+import { verdictOf } from "../../../../fixtures/helpers/live/own-drill.ts";
 
 const KEY = "drillbook/start/generated/00000";
 

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import type { RunContext } from "../../../core/index.ts";
 import { kind } from "../../../index.ts";
 import { generatedObjectCountOf, generateObjects } from "../../../sandbox/cluster/index.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../../fixtures/defects/baseline.ts";
-import { runInMemory } from "../../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../../fixtures/suites/defects/baseline.ts";
+import { runInMemory } from "../../../../fixtures/fakes/in-memory/drive.ts";
 import type { Item } from "../../../ledger/index.ts";
 import type { Contents } from "../../../sandbox/store/index.ts";
 

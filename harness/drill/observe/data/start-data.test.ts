@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { memoryLedger } from "../../../../fixtures/in-memory/ledger.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { memoryLedger } from "../../../../fixtures/fakes/in-memory/ledger.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import type { BackupFile, Item } from "../../../ledger/index.ts";
 import type { ObserverContext } from "../context.ts";
 import { watchStartData } from "./start-data.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { memoryLedger } from "../../../../fixtures/in-memory/ledger.ts";
-import { HEADER } from "../../../../fixtures/ledgers/header.ts";
+import { memoryLedger } from "../../../../fixtures/fakes/in-memory/ledger.ts";
+import { HEADER } from "../../../../fixtures/builders/ledgers/header.ts";
 import { systemClock } from "../../../core/index.ts";
 import type { DeadEnd } from "../../../ledger/index.ts";
 import { Deadline, type Attempt, type Prospects, type Wait } from "./deadline.ts";

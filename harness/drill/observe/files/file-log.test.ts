@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { expect, test as baseTest, vi } from "vitest";
-import { manualClock } from "../../../../fixtures/in-memory/manual-clock.ts";
+import { manualClock } from "../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import { systemClock } from "../../../core/index.ts";
 import { ENTRY_SCHEMAS, type LedgerEntry } from "../../../ledger/index.ts";
 import { folderDisk } from "../../../sandbox/machine/index.ts";

@@ -1,7 +1,7 @@
 // @images images
 import { expect, test } from "vitest";
-import { baseImageOrSkip } from "../../../../fixtures/machine/base-image.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { baseImageOrSkip } from "../../../../fixtures/helpers/machine/base-image.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import { openProcessSubstrate, runOn, stateFolder } from "../../../sandbox/machine/index.ts";
 import { storeOf } from "../../../sandbox/store/index.ts";
 import { FileLog } from "./file-log.ts";

@@ -1,7 +1,7 @@
 import { execa } from "execa";
 import { once } from "node:events";
 import { beforeEach, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../../../fixtures/live/hosts.ts";
+import { skipWithoutMachines } from "../../../../fixtures/helpers/live/hosts.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../core/index.ts";
 import type { LedgerEntry } from "../../../ledger/index.ts";
 import { increaseOf, monitorCpuWait } from "./processor-wait.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { expiredDeadline } from "../../../../fixtures/in-memory/deadline.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { expiredDeadline } from "../../../../fixtures/fakes/in-memory/deadline.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import type { RunContext } from "../../../core/index.ts";
 import { DEFAULT_SETTINGS } from "../../phases/settings.ts";
 import type { ApiCall } from "./application.ts";

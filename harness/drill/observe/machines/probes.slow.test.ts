@@ -3,7 +3,7 @@ import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test, type TestContext } from "vitest";
-import { programsOrSkip } from "../../../../fixtures/live/programs.ts";
+import { programsOrSkip } from "../../../../fixtures/helpers/live/programs.ts";
 import { commandFromFile, seededRandom, systemClock } from "../../../core/index.ts";
 import { openProcessSubstrate, runOn, SYSTEM_PROGRAMS, type Machine } from "../../../sandbox/machine/index.ts";
 import { makeAuthority } from "../../../sandbox/store/index.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { expiredDeadline } from "../../../../fixtures/in-memory/deadline.ts";
+import { expiredDeadline } from "../../../../fixtures/fakes/in-memory/deadline.ts";
 import { systemClock } from "../../../core/index.ts";
 import { listUnits, readUnits } from "./services.ts";
 

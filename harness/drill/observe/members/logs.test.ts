@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { seededRandom, type RunContext } from "../../../core/index.ts";
-import { manualClock, type ManualClock } from "../../../../fixtures/in-memory/manual-clock.ts";
+import { manualClock, type ManualClock } from "../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { LedgerEntry } from "../../../ledger/index.ts";
-import { fakeCluster } from "../../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster } from "../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { MISMATCH_RECORD_INTERVAL_MS, watchLogs } from "./logs.ts";
 
 interface Watched {

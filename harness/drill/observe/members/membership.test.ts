@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { healthyStatus } from "../../../../fixtures/in-memory/fake-cluster.ts";
-import { manualClock } from "../../../../fixtures/in-memory/manual-clock.ts";
+import { healthyStatus } from "../../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { manualClock } from "../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { MemberStatus } from "../../../ledger/index.ts";
 import type { WatchContext } from "../context.ts";
 import { watchMembership } from "./membership.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { memoryLedger } from "../../../../fixtures/in-memory/ledger.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { memoryLedger } from "../../../../fixtures/fakes/in-memory/ledger.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import type { EntryOf } from "../../../ledger/index.ts";
 import { warningIn as dqliteWarningIn } from "../../../sandbox/store/dqlite/status.ts";
 import { warningIn } from "../../../sandbox/store/etcd/log.ts";

@@ -1,8 +1,8 @@
 /** Watches one real member. The tests share it, in their order. */
 import { afterAll, expect, test, type TestContext } from "vitest";
-import { memoryLedger } from "../../../../fixtures/in-memory/ledger.ts";
-import { startTestCluster, statusesOf } from "../../../../fixtures/live/etcd-cluster.ts";
-import { programsOrSkip } from "../../../../fixtures/live/programs.ts";
+import { memoryLedger } from "../../../../fixtures/fakes/in-memory/ledger.ts";
+import { startTestCluster, statusesOf } from "../../../../fixtures/helpers/live/etcd-cluster.ts";
+import { programsOrSkip } from "../../../../fixtures/helpers/live/programs.ts";
 import { requiredPrograms } from "../../../sandbox/cluster/index.ts";
 import { etcd } from "../../../platforms/etcd/etcd.ts";
 import { moveHost, nodeNamed, startProbes } from "../../../sandbox/store/index.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { baselineDrill } from "../../../../fixtures/defects/baseline.ts";
-import { runInMemory } from "../../../../fixtures/in-memory/drive.ts";
+import { baselineDrill } from "../../../../fixtures/suites/defects/baseline.ts";
+import { runInMemory } from "../../../../fixtures/fakes/in-memory/drive.ts";
 import type { Phase } from "../../../ledger/index.ts";
 
 /** Runs a sound drill with a check that gets the current phase and the number of its earlier calls. */

@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, type TestContext } from "vitest";
-import { platformProgramsOrSkip } from "../../../../fixtures/live/programs.ts";
-import { scratchRun, type ScratchRun } from "../../../../fixtures/machine/scratch-run.ts";
-import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
-import { makeBase, makeSnap, type SnapChanges } from "../../../../fixtures/snap/small-snap.ts";
+import { platformProgramsOrSkip } from "../../../../fixtures/helpers/live/programs.ts";
+import { scratchRun, type ScratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
+import { writeFiles } from "../../../../fixtures/helpers/sites/write-files.ts";
+import { makeBase, makeSnap, type SnapChanges } from "../../../../fixtures/fakes/snap/small-snap.ts";
 import {
   ANSWER_ON_NEW_MACHINE,
   ANSWERS_IF_ABSENT,
   ANSWERS_IF_INSTALLED,
-} from "../../../../fixtures/snap/snapd-answers.ts";
+} from "../../../../fixtures/fakes/snap/snapd-answers.ts";
 import { readComponents } from "../../../drill/observe/machines/components.ts";
 import { runDrill, type Machine } from "../../../index.ts";
 import type { Platform, SetupContext } from "../../../platform-api.ts";

@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync,
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test, type TestContext } from "vitest";
-import { healthyLedger } from "../../../../fixtures/ledgers/build.ts";
-import { programsOrSkip } from "../../../../fixtures/live/programs.ts";
-import { useMachine } from "../../../../fixtures/machine/use-machine.ts";
+import { healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
+import { programsOrSkip } from "../../../../fixtures/helpers/live/programs.ts";
+import { useMachine } from "../../../../fixtures/helpers/machine/use-machine.ts";
 import { fileChanges } from "../../../analysis/changes/index.ts";
 import { machineOf, type Cluster } from "../../../sandbox/cluster/index.ts";
 import { DrillError, runSecrets, seededRandom, systemClock } from "../../../core/index.ts";
@@ -601,7 +601,7 @@ describe("a function", () => {
   });
 
   test("gets a Machine that behaves as a platform's does", async (context) => {
-    const contract = new URL("../../../../fixtures/machine/use-machine.ts", import.meta.url);
+    const contract = new URL("../../../../fixtures/helpers/machine/use-machine.ts", import.meta.url);
     const text = `import { useMachine } from "${contract.href}";
       export default async ({ workstation }: any) => useMachine(workstation);`;
 
@@ -772,7 +772,7 @@ describe("the record", () => {
 
   test("has no Vault value, even if a task prints it", async (context) => {
     // `store.login` and `word`, from ansible-vault with the password "example". Both values contain "canary".
-    const vaults = join(import.meta.dirname, "../../../../fixtures/vault");
+    const vaults = join(import.meta.dirname, "../../../../fixtures/data/vault");
     const files = {
       "whole.yml": readFileSync(join(vaults, "whole.txt"), "utf8"),
       "inline.yml": readFileSync(join(vaults, "inline.txt"), "utf8"),

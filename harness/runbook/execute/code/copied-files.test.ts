@@ -1,7 +1,7 @@
 import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../../fixtures/helpers/sites/write-files.ts";
 import { folderDisk, type MachineDriver } from "../../../sandbox/machine/index.ts";
 import { missingTrackedCopies, registerCopy } from "./copied-files.ts";
 

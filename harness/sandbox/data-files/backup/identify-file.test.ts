@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { snapshotOf, tarOf } from "../../../../fixtures/inspect/archives.ts";
-import { archiveOfDataDirectory, etcdDataDirectory } from "../../../../fixtures/inspect/stored-backups.ts";
+import { snapshotOf, tarOf } from "../../../../fixtures/builders/inspect/archives.ts";
+import { archiveOfDataDirectory, etcdDataDirectory } from "../../../../fixtures/builders/inspect/stored-backups.ts";
 import { identifyFile } from "./identify-file.ts";
 
 const SNAPSHOT = snapshotOf(3);

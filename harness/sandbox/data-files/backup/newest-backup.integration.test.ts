@@ -5,16 +5,16 @@ import { dirname, join } from "node:path";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { execaSync } from "execa";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { snapshotOf, tarOf, zipOf } from "../../../../fixtures/inspect/archives.ts";
-import { runInspect } from "../../../../fixtures/inspect/command.ts";
+import { snapshotOf, tarOf, zipOf } from "../../../../fixtures/builders/inspect/archives.ts";
+import { runInspect } from "../../../../fixtures/helpers/inspect-command.ts";
 import {
   archiveOfDataDirectory,
   encrypted,
   etcdDataDirectory,
   WAL_FILE,
-} from "../../../../fixtures/inspect/stored-backups.ts";
-import { withFlippedBits, withoutFile, type FileContents } from "../../../../fixtures/inspect/folder.ts";
-import { capturedTerminal } from "../../../../fixtures/workers/captured-terminal.ts";
+} from "../../../../fixtures/builders/inspect/stored-backups.ts";
+import { withFlippedBits, withoutFile, type FileContents } from "../../../../fixtures/builders/inspect/folder.ts";
+import { capturedTerminal } from "../../../../fixtures/fakes/workers/captured-terminal.ts";
 
 const HOUR_MS = 3_600_000;
 const WEEK_HOURS = 7 * 24;

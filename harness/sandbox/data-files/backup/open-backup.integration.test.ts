@@ -3,18 +3,18 @@ import { join } from "node:path";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { execaSync } from "execa";
 import { describe, expect, test, type TestContext } from "vitest";
-import { gzipBomb, snapshotOf, tarOf, zipOf, type ArchiveEntry } from "../../../../fixtures/inspect/archives.ts";
-import { runInspect } from "../../../../fixtures/inspect/command.ts";
+import { gzipBomb, snapshotOf, tarOf, zipOf, type ArchiveEntry } from "../../../../fixtures/builders/inspect/archives.ts";
+import { runInspect } from "../../../../fixtures/helpers/inspect-command.ts";
 import {
   closedSegment,
   closedSegmentName,
   entriesOfTerm,
   metadataFile,
-} from "../../../../fixtures/inspect/dqlite-folder.ts";
-import { etcdDataDirectory, WAL_FILE } from "../../../../fixtures/inspect/stored-backups.ts";
-import { withFlippedBits, withoutFile, type FileContents } from "../../../../fixtures/inspect/folder.ts";
-import { checkMalformedBackups } from "../../../../fixtures/inspect/malformed-backups.ts";
-import { capturedTerminal } from "../../../../fixtures/workers/captured-terminal.ts";
+} from "../../../../fixtures/builders/inspect/dqlite-folder.ts";
+import { etcdDataDirectory, WAL_FILE } from "../../../../fixtures/builders/inspect/stored-backups.ts";
+import { withFlippedBits, withoutFile, type FileContents } from "../../../../fixtures/builders/inspect/folder.ts";
+import { checkMalformedBackups } from "../../../../fixtures/builders/inspect/malformed-backups.ts";
+import { capturedTerminal } from "../../../../fixtures/fakes/workers/captured-terminal.ts";
 
 const SNAPSHOT = snapshotOf(3);
 const EMPTY = Buffer.of();

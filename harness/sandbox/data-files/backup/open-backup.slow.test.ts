@@ -2,10 +2,10 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { execa } from "execa";
 import { expect, test, vi } from "vitest";
-import { gzipBomb, snapshotOf } from "../../../../fixtures/inspect/archives.ts";
-import { runInspect } from "../../../../fixtures/inspect/command.ts";
-import { checkMalformedBackups } from "../../../../fixtures/inspect/malformed-backups.ts";
-import { capturedTerminal } from "../../../../fixtures/workers/captured-terminal.ts";
+import { gzipBomb, snapshotOf } from "../../../../fixtures/builders/inspect/archives.ts";
+import { runInspect } from "../../../../fixtures/helpers/inspect-command.ts";
+import { checkMalformedBackups } from "../../../../fixtures/builders/inspect/malformed-backups.ts";
+import { capturedTerminal } from "../../../../fixtures/fakes/workers/captured-terminal.ts";
 
 test("stops unpacking before the disk is full", async () => {
   await using cleanup = new AsyncDisposableStack();

@@ -11,14 +11,14 @@ import {
   DEFAULT_SERVERS,
   snapshotFiles,
   type RaftEntryFields,
-} from "../../../../fixtures/inspect/dqlite-folder.ts";
+} from "../../../../fixtures/builders/inspect/dqlite-folder.ts";
 import {
   withTruncatedFile,
   withFlippedBits,
   inMemoryFolder,
   withoutFile,
   type FileContents,
-} from "../../../../fixtures/inspect/folder.ts";
+} from "../../../../fixtures/builders/inspect/folder.ts";
 import type { InspectionFinding, StoreReport } from "../report.ts";
 import { readDqlite } from "./read.ts";
 

@@ -13,9 +13,9 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { runInspect } from "../../../../fixtures/inspect/command.ts";
-import { putKeys, startLoneEtcd } from "../../../../fixtures/live/lone-etcd.ts";
-import { programsOrSkip } from "../../../../fixtures/live/programs.ts";
+import { runInspect } from "../../../../fixtures/helpers/inspect-command.ts";
+import { putKeys, startLoneEtcd } from "../../../../fixtures/helpers/live/lone-etcd.ts";
+import { programsOrSkip } from "../../../../fixtures/helpers/live/programs.ts";
 import { ENTRY_RECORD, readWalFile } from "./wal-frame.ts";
 
 const root = mkdtempSync(join(tmpdir(), "drillbook-etcd-damage-"));

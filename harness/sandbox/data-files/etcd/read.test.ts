@@ -1,19 +1,19 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { PAGE_BYTES } from "../../../../fixtures/inspect/bolt-file.ts";
+import { PAGE_BYTES } from "../../../../fixtures/builders/inspect/bolt-file.ts";
 import {
   etcdFolder,
   walEntries,
   type FolderSpec,
   type WalRecordSpec,
-} from "../../../../fixtures/inspect/etcd-folder.ts";
+} from "../../../../fixtures/builders/inspect/etcd-folder.ts";
 import {
   withTruncatedFile,
   withFlippedBits,
   inMemoryFolder,
   withoutFile,
   type FileContents,
-} from "../../../../fixtures/inspect/folder.ts";
+} from "../../../../fixtures/builders/inspect/folder.ts";
 import type { InspectionFinding, StoreReport } from "../report.ts";
 import { readEtcd } from "./read.ts";
 

@@ -1,6 +1,6 @@
 /**
  * Decodes a WAL file as etcd does, to predict what etcd does with damage (etcd server/storage/wal/decoder.go, repair.go,
- * walpb/record.proto). fixtures/inspect/wal-sweep checks this decoder against etcd's own, byte by byte.
+ * walpb/record.proto). fixtures/data/wal-sweep checks this decoder against etcd's own, byte by byte.
  */
 import { crc32c } from "../checksums.ts";
 import { firstNonZero } from "../folder-view.ts";

@@ -1,12 +1,12 @@
-/** Compares the decoder with etcd's own. fixtures/inspect/wal-sweep/main.go recorded its result for each flipped bit. */
+/** Compares the decoder with etcd's own. fixtures/data/wal-sweep/main.go recorded its result for each flipped bit. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { inMemoryFolder } from "../../../../fixtures/inspect/folder.ts";
+import { inMemoryFolder } from "../../../../fixtures/builders/inspect/folder.ts";
 import { Inspector } from "../folder-view.ts";
 import { readWalFile } from "./wal-frame.ts";
 import { ReplayedWal } from "./wal.ts";
 
-const sweep = (name: string): URL => new URL(`../../../../fixtures/inspect/wal-sweep/${name}`, import.meta.url);
+const sweep = (name: string): URL => new URL(`../../../../fixtures/data/wal-sweep/${name}`, import.meta.url);
 /** The sweep had these zeros after the records. */
 const ZEROS = Buffer.alloc(70_000);
 const LAST = 44n;

@@ -2,8 +2,8 @@
 // @images images
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { baseImageOrSkip } from "../../../../fixtures/machine/base-image.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { baseImageOrSkip } from "../../../../fixtures/helpers/machine/base-image.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import type { RunContext } from "../../../core/index.ts";
 import { openProcessSubstrate } from "../kinds.ts";
 import { stateFolder } from "../process/paths.ts";

@@ -1,9 +1,9 @@
 /** The contract of every substrate, and what containers add to it. */
 import { assert, describe, expect, it } from "vitest";
-import { registerSubstrateTests } from "../../../../fixtures/machine/contract.ts";
-import { withNode, type SubstrateUnderTest } from "../../../../fixtures/machine/contract/under-test.ts";
-import { canFreeze, startFreezingContainer } from "../../../../fixtures/machine/freezing-container.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { registerSubstrateTests } from "../../../../fixtures/contracts/machine.ts";
+import { withNode, type SubstrateUnderTest } from "../../../../fixtures/contracts/machine/under-test.ts";
+import { canFreeze, startFreezingContainer } from "../../../../fixtures/helpers/machine/freezing-container.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import { messageOf } from "../../../core/index.ts";
 import { labelledProcesses, formatProcess } from "../process/labelled-processes.ts";
 import { SUBSTRATES } from "../kinds.ts";

@@ -2,7 +2,7 @@ import { appendFileSync, chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import { folderDisk } from "../disk/open-disk.ts";
 import { watchMemberContainers } from "./member-containers.ts";
 
@@ -15,7 +15,7 @@ afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 function installFakeDocker(): string {
   const path = join(dir, "docker");
-  copyFileSync(new URL("../../../../fixtures/machine/fake-docker.sh", import.meta.url), path);
+  copyFileSync(new URL("../../../../fixtures/helpers/machine/fake-docker.sh", import.meta.url), path);
   chmodSync(path, 0o755);
   mkdirSync(join(dir, "inspections"));
   writeFileSync(join(dir, "events"), "");

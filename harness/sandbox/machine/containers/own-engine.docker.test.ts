@@ -1,12 +1,12 @@
 /** Machines with a Docker engine of their own. */
 import { describe, expect, it } from "vitest";
-import { expectConfined } from "../../../../fixtures/machine/confinement.ts";
+import { expectConfined } from "../../../../fixtures/helpers/machine/confinement.ts";
 import {
   PROGRAMS,
   runBlock,
   withNode,
   type SubstrateUnderTest,
-} from "../../../../fixtures/machine/contract/under-test.ts";
+} from "../../../../fixtures/contracts/machine/under-test.ts";
 import { messageOf } from "../../../core/index.ts";
 import { SUBSTRATES } from "../kinds.ts";
 import { labelledProcesses, formatProcess } from "../process/labelled-processes.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test as baseTest } from "vitest";
 import { folderDisk } from "./open-disk.ts";
-import { openCanary, type Canary } from "../../../../fixtures/machine/canary.ts";
+import { openCanary, type Canary } from "../../../../fixtures/helpers/machine/canary.ts";
 import type { Disk } from "./disk.ts";
 
 const test = baseTest.extend<{ root: string; disk: Disk; canary: Canary }>({

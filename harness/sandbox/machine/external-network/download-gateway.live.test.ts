@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
-import { startLoopbackServer } from "../../../../fixtures/tools/loopback-server.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
+import { startLoopbackServer } from "../../../../fixtures/fakes/tools/loopback-server.ts";
 import { DownloadProxy } from "../../downloads/index.ts";
 import { openProcessSubstrate } from "../kinds.ts";
 import { runOn } from "../run-on.ts";

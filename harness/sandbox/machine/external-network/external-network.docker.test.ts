@@ -1,14 +1,14 @@
 import { fileURLToPath } from "node:url";
 import { execa } from "execa";
 import { expect, test } from "vitest";
-import { verdictOf } from "../../../../fixtures/live/own-drill.ts";
-import { PROGRAMS } from "../../../../fixtures/machine/contract/under-test.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
-import { startExternalServer } from "../../../../fixtures/external-network/server.ts";
+import { verdictOf } from "../../../../fixtures/helpers/live/own-drill.ts";
+import { PROGRAMS } from "../../../../fixtures/contracts/machine/under-test.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
+import { startExternalServer } from "../../../../fixtures/helpers/external-network/server.ts";
 import { runOn, SUBSTRATES } from "../index.ts";
 
 const FORWARDING_HOST = fileURLToPath(
-  new URL("../../../../fixtures/external-network/forwarding-host.sh", import.meta.url),
+  new URL("../../../../fixtures/helpers/external-network/forwarding-host.sh", import.meta.url),
 );
 
 test("blocks TCP and UDP over IPv4 and IPv6, to a forwarding host and beyond it", async (context) => {

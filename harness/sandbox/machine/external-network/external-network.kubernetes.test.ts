@@ -1,8 +1,8 @@
 // @images kind-images registry:2
 import { expect, test } from "vitest";
-import { startKindOrSkip } from "../../../../fixtures/live/kind-cluster.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
-import { startExternalServer } from "../../../../fixtures/external-network/server.ts";
+import { startKindOrSkip } from "../../../../fixtures/helpers/live/kind-cluster.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
+import { startExternalServer } from "../../../../fixtures/helpers/external-network/server.ts";
 import { kind } from "../../../index.ts";
 import { runOn } from "../index.ts";
 
@@ -13,7 +13,7 @@ test.for([
   await using outside = await startExternalServer(context);
   await using scratch = scratchRun();
   const { signal } = scratch.run;
-  const manifests = ["../../../../fixtures/external-network/pod.yaml"];
+  const manifests = ["../../../../fixtures/helpers/external-network/pod.yaml"];
   const platform = kind({ workers: 0, manifests, images: ["registry:2"] });
 
   await using started = await startKindOrSkip(context, platform, { ...scratch, allowOutside });

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { verdictOf } from "../../../../fixtures/live/own-drill.ts";
-import { siteFiles } from "../../../../fixtures/sites/site-files.ts";
+import { verdictOf } from "../../../../fixtures/helpers/live/own-drill.ts";
+import { siteFiles } from "../../../../fixtures/helpers/sites/site-files.ts";
 
 const FAULT = `fault: kill({ targets: "all", temporary: null })`;
 

@@ -1,9 +1,9 @@
 /** Downloads with the real programs of a machine from Debian's image. The only server is a mirror on loopback. */
 // @images images
 import { expect, test } from "vitest";
-import { baseImageOrSkip } from "../../../../fixtures/machine/base-image.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
-import { startLoopbackServer } from "../../../../fixtures/tools/loopback-server.ts";
+import { baseImageOrSkip } from "../../../../fixtures/helpers/machine/base-image.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
+import { startLoopbackServer } from "../../../../fixtures/fakes/tools/loopback-server.ts";
 import { DownloadProxy } from "../../downloads/index.ts";
 import { openProcessSubstrate } from "../kinds.ts";
 import { stateFolder } from "../process/paths.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { execa } from "execa";
 import { beforeEach, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../../../fixtures/live/hosts.ts";
+import { skipWithoutMachines } from "../../../../fixtures/helpers/live/hosts.ts";
 import { installDockerWrapper, recordedArguments } from "./docker-wrapper.ts";
 
 beforeEach(skipWithoutMachines);

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { execa } from "execa";
 import { expect, onTestFinished, test as baseTest } from "vitest";
-import { manualClock } from "../../../../fixtures/in-memory/manual-clock.ts";
+import { manualClock } from "../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import { readProc } from "../process/labelled-processes.ts";
 import { NewProcesses } from "./new-processes.ts";
 

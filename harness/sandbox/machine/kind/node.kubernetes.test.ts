@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { startKindOrSkip } from "../../../../fixtures/live/kind-cluster.ts";
-import { expectConfined } from "../../../../fixtures/machine/confinement.ts";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { startKindOrSkip } from "../../../../fixtures/helpers/live/kind-cluster.ts";
+import { expectConfined } from "../../../../fixtures/helpers/machine/confinement.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import { shellQuote } from "../../../core/index.ts";
 import { kind } from "../../../index.ts";
 import { runDocker, RUN_LABEL } from "../index.ts";

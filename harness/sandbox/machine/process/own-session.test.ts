@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { beforeEach, describe, expect, test } from "vitest";
-import { skipWithoutMachines } from "../../../../fixtures/live/hosts.ts";
+import { skipWithoutMachines } from "../../../../fixtures/helpers/live/hosts.ts";
 import { processGroupOf } from "./labelled-processes.ts";
 import { inNewSession } from "./own-session.ts";
 

@@ -1,4 +1,4 @@
-import { registerSubstrateTests } from "../../../../fixtures/machine/contract.ts";
+import { registerSubstrateTests } from "../../../../fixtures/contracts/machine.ts";
 import { openProcessSubstrate } from "../kinds.ts";
 import { labelledProcesses, formatProcess } from "./labelled-processes.ts";
 

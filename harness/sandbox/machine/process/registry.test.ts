@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { skipWithoutMachines } from "../../../../fixtures/live/hosts.ts";
+import { skipWithoutMachines } from "../../../../fixtures/helpers/live/hosts.ts";
 import { identityOf } from "./labelled-processes.ts";
 import { findResidue, cleanRun, leftovers, readEntry, registerRun, unregisterRun, type Leftover } from "./registry.ts";
 import { runStateFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";

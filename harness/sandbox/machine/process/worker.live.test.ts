@@ -7,14 +7,14 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { PROGRAMS } from "../../../../fixtures/machine/contract/under-test.ts";
+import { PROGRAMS } from "../../../../fixtures/contracts/machine/under-test.ts";
 import { RUN_LABEL_VARIABLE } from "../../../core/index.ts";
 import { detectIsolation, isolationCommand } from "./isolation.ts";
 import { labelledProcesses } from "./labelled-processes.ts";
 import { findResidue, cleanRun, leftovers, markKept, readEntry, registerRun } from "./registry.ts";
 import { runStateFolder, STATE_FOLDER_VARIABLE, workDirOf } from "./paths.ts";
 
-const WORKER = join(import.meta.dirname, "../../../../fixtures/machine/worker.ts");
+const WORKER = join(import.meta.dirname, "../../../../fixtures/helpers/machine/worker.ts");
 const isolation = await detectIsolation();
 const NO_RESIDUE = { audited: true, processes: [], folders: [] };
 

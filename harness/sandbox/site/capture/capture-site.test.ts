@@ -3,8 +3,8 @@ import { chmodSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync 
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { readFiles } from "../../../../fixtures/sites/read-files.ts";
-import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
+import { readFiles } from "../../../../fixtures/helpers/sites/read-files.ts";
+import { writeFiles } from "../../../../fixtures/helpers/sites/write-files.ts";
 import { loadSite } from "../load-site.ts";
 import { PLACEHOLDER } from "../placeholder.ts";
 import { captureSite, type Capture } from "./capture-site.ts";

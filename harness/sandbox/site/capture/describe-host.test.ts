@@ -1,7 +1,7 @@
 /** What the script selects from a file. round-trip.slow.test.ts runs all of it on machines. */
 import { execa } from "execa";
 import { expect, test } from "vitest";
-import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
+import { writeFiles } from "../../../../fixtures/helpers/sites/write-files.ts";
 import { PLACEHOLDER } from "../placeholder.ts";
 import { captureScript } from "./ask-host.ts";
 import { fillWithheld } from "./withheld.ts";

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { expect, test, type TestContext } from "vitest";
-import { runInFreshShell } from "../../../../fixtures/live/etcd-cluster.ts";
-import { runOn, startHosts } from "../../../../fixtures/sites/capture-cluster.ts";
-import { readFiles } from "../../../../fixtures/sites/read-files.ts";
+import { runInFreshShell } from "../../../../fixtures/helpers/live/etcd-cluster.ts";
+import { runOn, startHosts } from "../../../../fixtures/helpers/sites/capture-cluster.ts";
+import { readFiles } from "../../../../fixtures/helpers/sites/read-files.ts";
 import type { MachineDriver } from "../../machine/index.ts";
 import { captureScript } from "./ask-host.ts";
 
@@ -16,7 +16,7 @@ interface Host extends AsyncDisposable {
   describe(): ReturnType<typeof runInFreshShell>;
 }
 
-const SITE = readFiles(join(import.meta.dirname, "../../../../fixtures/sites/yaml"));
+const SITE = readFiles(join(import.meta.dirname, "../../../../fixtures/data/sites/yaml"));
 const DROP_INS = "/etc/systemd/system/kv.service.d";
 const CONFIG = "/etc/kv/kv.yml";
 const ENVIRONMENT = "/etc/kv/env/kv.env";

@@ -1,24 +1,24 @@
-/** Captures the machines of the sites in fixtures/sites/, which stand for production. */
+/** Captures the machines of the sites in fixtures/data/sites/, which stand for production. */
 import assert from "node:assert/strict";
 import { readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test, type TestContext } from "vitest";
-import { runCase } from "../../../../fixtures/backups/run-case.ts";
+import { runCase } from "../../../../fixtures/suites/backups/run-case.ts";
 import {
   captureInto,
   expectUntouched,
   runOn,
   startHosts,
   type Captured,
-} from "../../../../fixtures/sites/capture-cluster.ts";
-import { readFiles } from "../../../../fixtures/sites/read-files.ts";
-import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
+} from "../../../../fixtures/helpers/sites/capture-cluster.ts";
+import { readFiles } from "../../../../fixtures/helpers/sites/read-files.ts";
+import { writeFiles } from "../../../../fixtures/helpers/sites/write-files.ts";
 import { EXIT_OPEN_QUESTIONS } from "../../../cli/read/command.ts";
 import { captureSite } from "../index.ts";
 
 type Files = Readonly<Record<string, string>>;
 
-const FIXTURES = join(import.meta.dirname, "../../../../fixtures/sites");
+const FIXTURES = join(import.meta.dirname, "../../../../fixtures/data/sites");
 const KEY = "/etc/ssl/old-key.pem";
 const KUBECONFIG = "/root/.kube/config";
 

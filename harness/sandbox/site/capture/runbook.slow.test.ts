@@ -9,11 +9,11 @@ import {
   runOn,
   startHosts,
   type Captured,
-} from "../../../../fixtures/sites/capture-cluster.ts";
-import { readFiles } from "../../../../fixtures/sites/read-files.ts";
-import { writeFiles } from "../../../../fixtures/sites/write-files.ts";
+} from "../../../../fixtures/helpers/sites/capture-cluster.ts";
+import { readFiles } from "../../../../fixtures/helpers/sites/read-files.ts";
+import { writeFiles } from "../../../../fixtures/helpers/sites/write-files.ts";
 
-const SITE = readFiles(join(import.meta.dirname, "../../../../fixtures/sites/flags"));
+const SITE = readFiles(join(import.meta.dirname, "../../../../fixtures/data/sites/flags"));
 const CERT = "/etc/operator/client.pem";
 const KEY = "/etc/operator/client-key.pem";
 const TEMPLATE = "/srv/templates/member.env";

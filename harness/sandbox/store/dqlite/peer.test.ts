@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { DQLITE_REPLIES, fakeDqliteNode, type FakeDqliteNode } from "../../../../fixtures/cluster/dqlite-node.ts";
+import { DQLITE_REPLIES, fakeDqliteNode, type FakeDqliteNode } from "../../../../fixtures/fakes/cluster/dqlite-node.ts";
 import { makeAuthority, type Credentials } from "../authority.ts";
 import { openPeer } from "./peer.ts";
 import { LEADER_REQUEST } from "./wire.ts";

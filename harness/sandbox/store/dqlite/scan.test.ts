@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterAll, describe, expect, test } from "vitest";
-import { DQLITE_REPLIES, fakeDqliteNode } from "../../../../fixtures/cluster/dqlite-node.ts";
+import { DQLITE_REPLIES, fakeDqliteNode } from "../../../../fixtures/fakes/cluster/dqlite-node.ts";
 import { systemClock } from "../../../core/index.ts";
 import type { StoredKey } from "../../../ledger/index.ts";
 import type { ScanResult } from "../store.ts";

@@ -1,7 +1,7 @@
 /** Tests dqlite's wire protocol against a fake node. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { DQLITE_REPLIES, fakeDqliteNode } from "../../../../fixtures/cluster/dqlite-node.ts";
+import { DQLITE_REPLIES, fakeDqliteNode } from "../../../../fixtures/fakes/cluster/dqlite-node.ts";
 import { parseStatus, fetchStatus } from "./status.ts";
 import {
   LEADER_REQUEST,

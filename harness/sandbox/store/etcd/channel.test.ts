@@ -16,7 +16,7 @@ import {
 import { createSecureContext, createServer as createTlsServer } from "node:tls";
 import { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, test } from "vitest";
-import { loopbackCertificates } from "../../../../fixtures/certificates.ts";
+import { loopbackCertificates } from "../../../../fixtures/builders/certificates.ts";
 import { encode, frameGrpcMessage, openChannel, type Channel, type RpcReply } from "./channel.ts";
 import { RPC } from "./rpc.ts";
 

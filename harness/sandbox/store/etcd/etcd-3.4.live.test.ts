@@ -1,7 +1,7 @@
 /** Checks what differs in etcd 3.4 against Debian 12's release. */
 import { afterAll, expect, test, vi, type TestContext } from "vitest";
-import { runInFreshShell, startTestCluster } from "../../../../fixtures/live/etcd-cluster.ts";
-import { platformProgramsOrSkip } from "../../../../fixtures/live/programs.ts";
+import { runInFreshShell, startTestCluster } from "../../../../fixtures/helpers/live/etcd-cluster.ts";
+import { platformProgramsOrSkip } from "../../../../fixtures/helpers/live/programs.ts";
 import { etcd } from "../../../platforms/etcd/etcd.ts";
 import { readProcessLog } from "../members.ts";
 

@@ -8,9 +8,9 @@ import {
   runInFreshShell,
   statusesOf,
   type TestCluster,
-} from "../../../../fixtures/live/etcd-cluster.ts";
-import { programsOrSkip } from "../../../../fixtures/live/programs.ts";
-import { storeContract } from "../../../../fixtures/store/contract.ts";
+} from "../../../../fixtures/helpers/live/etcd-cluster.ts";
+import { programsOrSkip } from "../../../../fixtures/helpers/live/programs.ts";
+import { storeContract } from "../../../../fixtures/contracts/store.ts";
 import { requiredPrograms } from "../../cluster/index.ts";
 import { storeOf } from "../index.ts";
 import type { Attempt } from "../store.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { MemberStatus } from "../../../ledger/index.ts";
-import { healthyStatus, unreachableStatus } from "../../../../fixtures/in-memory/fake-cluster.ts";
+import { healthyStatus, unreachableStatus } from "../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { failedAndHealthy, leaderAsFailed, spareMachines } from "./roles.ts";
 
 const holding = (node: string, hash: string | null): MemberStatus => ({

@@ -6,8 +6,8 @@ import {
   runInFreshShell,
   statusesOf,
   type TestCluster,
-} from "../../../../fixtures/live/etcd-cluster.ts";
-import { programsOrSkip } from "../../../../fixtures/live/programs.ts";
+} from "../../../../fixtures/helpers/live/etcd-cluster.ts";
+import { programsOrSkip } from "../../../../fixtures/helpers/live/programs.ts";
 import { requiredPrograms, type Cluster } from "../../cluster/index.ts";
 import type { WatchEvent } from "../../../ledger/index.ts";
 import type { WatchEnd, WatchOptions } from "../watches.ts";

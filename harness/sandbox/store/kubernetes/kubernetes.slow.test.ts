@@ -6,8 +6,8 @@ import {
   N1,
   REQUEST_TIMEOUT_MS,
   type ApiOnEtcd,
-} from "../../../../fixtures/live/api-on-etcd.ts";
-import { storeContract } from "../../../../fixtures/store/contract.ts";
+} from "../../../../fixtures/helpers/live/api-on-etcd.ts";
+import { storeContract } from "../../../../fixtures/contracts/store.ts";
 import type { Cluster } from "../../cluster/index.ts";
 import type { WatchEvent } from "../../../ledger/index.ts";
 import { storeOf } from "../index.ts";

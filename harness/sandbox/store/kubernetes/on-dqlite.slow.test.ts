@@ -1,8 +1,8 @@
 /** A real API server on kine and dqlite. */
 import { afterAll } from "vitest";
-import { startTestCluster, type TestCluster } from "../../../../fixtures/live/etcd-cluster.ts";
-import { platformProgramsOrSkip } from "../../../../fixtures/live/programs.ts";
-import { storeContract } from "../../../../fixtures/store/contract.ts";
+import { startTestCluster, type TestCluster } from "../../../../fixtures/helpers/live/etcd-cluster.ts";
+import { platformProgramsOrSkip } from "../../../../fixtures/helpers/live/programs.ts";
+import { storeContract } from "../../../../fixtures/contracts/store.ts";
 import { microk8s } from "../../../platforms/microk8s/microk8s.ts";
 import { storeOf } from "../stores.ts";
 

@@ -1,6 +1,6 @@
 import { mkdir } from "node:fs/promises";
 import { test as baseTest, expect } from "vitest";
-import { scratchRun } from "../../../../fixtures/machine/scratch-run.ts";
+import { scratchRun } from "../../../../fixtures/helpers/machine/scratch-run.ts";
 import { systemClock } from "../../../core/index.ts";
 import { folderDisk, type Disk, type ProcessStart } from "../../machine/index.ts";
 import { DQLITE_FILES } from "../dqlite/files.ts";

@@ -1,7 +1,7 @@
 /** Judges a recorded, sound restore on kubeadm with one of its effects taken out. */
 import { expect, test } from "vitest";
-import { readRecording } from "../../../../../fixtures/verdicts/recordings.ts";
-import { mapEntries, withEntries, without } from "../../../../../fixtures/ledgers/build.ts";
+import { readRecording } from "../../../../../fixtures/suites/verdicts/recordings.ts";
+import { mapEntries, withEntries, without } from "../../../../../fixtures/builders/ledgers/build.ts";
 import { judge } from "../../../judge/index.ts";
 import type { KubernetesCheckId, Ledger } from "../../../../ledger/index.ts";
 

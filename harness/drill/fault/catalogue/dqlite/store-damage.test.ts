@@ -3,7 +3,7 @@ import { appendFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { fakeCluster } from "../../../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { folderDisk } from "../../../../sandbox/machine/disk/open-disk.ts";
 import type { ClusterNode } from "../../../../sandbox/store/index.ts";
 import { damageStore, describeDamage, fileDamageDetector, parseDamage, type StoreDamage } from "./dqlite-damage.ts";

@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { fakeCluster, healthyStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock } from "../../../../core/index.ts";
 import type { SymptomProbeEntry } from "../../../../ledger/index.ts";
 import { folderDisk } from "../../../../sandbox/machine/disk/open-disk.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
-import { manualClock, runToCompletion } from "../../../../../fixtures/in-memory/manual-clock.ts";
+import { ACKNOWLEDGED, fakeCluster, healthyStatus } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { manualClock, runToCompletion } from "../../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import { seededRandom, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry } from "../../../../ledger/index.ts";
 import type { Attempt } from "../../../../sandbox/store/index.ts";

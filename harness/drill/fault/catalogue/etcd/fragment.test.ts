@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ACKNOWLEDGED, fakeCluster } from "../../../../../fixtures/in-memory/fake-cluster.ts";
+import { ACKNOWLEDGED, fakeCluster } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry } from "../../../../ledger/index.ts";
 import type { MachineDriver } from "../../../../sandbox/machine/index.ts";

@@ -3,8 +3,8 @@ import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/pro
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ACKNOWLEDGED, fakeCluster } from "../../../../../fixtures/in-memory/fake-cluster.ts";
-import { manualClock, runToCompletion } from "../../../../../fixtures/in-memory/manual-clock.ts";
+import { ACKNOWLEDGED, fakeCluster } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { manualClock, runToCompletion } from "../../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { Cluster } from "../../../../sandbox/cluster/index.ts";
 import { seededRandom, type RunContext } from "../../../../core/index.ts";
 import { folderDisk } from "../../../../sandbox/machine/disk/open-disk.ts";

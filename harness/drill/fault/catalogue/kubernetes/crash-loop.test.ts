@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { fakeCluster, healthyStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
-import { openCanary } from "../../../../../fixtures/machine/canary.ts";
-import { scratchRun } from "../../../../../fixtures/machine/scratch-run.ts";
+import { fakeCluster, healthyStatus } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { openCanary } from "../../../../../fixtures/helpers/machine/canary.ts";
+import { scratchRun } from "../../../../../fixtures/helpers/machine/scratch-run.ts";
 import { folderDisk } from "../../../../sandbox/machine/disk/open-disk.ts";
 import { armFault } from "../../arm-fault.ts";
 import { crashLoop } from "./crash-loop.ts";

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { fakeNode, fakeCluster, healthyStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeNode, fakeCluster, healthyStatus } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry } from "../../../../ledger/index.ts";
 import { folderDisk } from "../../../../sandbox/machine/disk/open-disk.ts";

@@ -4,7 +4,7 @@ import {
   fakeCluster,
   healthyStatus,
   sessionsThatCall,
-} from "../../../../../fixtures/in-memory/fake-cluster.ts";
+} from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { seededRandom, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry, LedgerFeed, MemberStatus, OperationEntry } from "../../../../ledger/index.ts";
 import { armFault, type ArmedFault } from "../../arm-fault.ts";

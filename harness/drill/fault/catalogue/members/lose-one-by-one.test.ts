@@ -8,8 +8,8 @@ import {
   fakeCluster,
   healthyStatus,
   unreachableStatus,
-} from "../../../../../fixtures/in-memory/fake-cluster.ts";
-import { manualClock } from "../../../../../fixtures/in-memory/manual-clock.ts";
+} from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { manualClock } from "../../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry } from "../../../../ledger/index.ts";
 import { armFault } from "../../arm-fault.ts";

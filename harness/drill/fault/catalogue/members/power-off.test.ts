@@ -4,8 +4,8 @@ import {
   fakeCluster,
   healthyStatus,
   unreachableStatus,
-} from "../../../../../fixtures/in-memory/fake-cluster.ts";
-import { manualClock } from "../../../../../fixtures/in-memory/manual-clock.ts";
+} from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { manualClock } from "../../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import { seededRandom, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry, MemberStatus, Recorder } from "../../../../ledger/index.ts";
 import type { Attempt } from "../../../../sandbox/store/index.ts";

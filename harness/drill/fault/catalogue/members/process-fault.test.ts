@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { fakeCluster, healthyStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry, Recorder } from "../../../../ledger/index.ts";
 import type { NodeDriver } from "../../../../sandbox/machine/index.ts";

@@ -8,9 +8,9 @@ import {
   healthyStatus,
   unreachableStatus,
   type FakeClusterOptions,
-} from "../../../../../fixtures/in-memory/fake-cluster.ts";
-import { loggingDisk } from "../../../../../fixtures/in-memory/logging-disk.ts";
-import { manualClock } from "../../../../../fixtures/in-memory/manual-clock.ts";
+} from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { loggingDisk } from "../../../../../fixtures/fakes/in-memory/logging-disk.ts";
+import { manualClock } from "../../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import type { Cluster } from "../../../../sandbox/cluster/index.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry, MemberStatus, Recorder } from "../../../../ledger/index.ts";

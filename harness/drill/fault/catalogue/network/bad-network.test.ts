@@ -2,7 +2,7 @@
 import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
-import { fakeCluster, healthyStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
+import { fakeCluster, healthyStatus } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry } from "../../../../ledger/index.ts";
 import type { Impairment, NodeDriver } from "../../../../sandbox/machine/index.ts";

@@ -1,7 +1,7 @@
 /** The links that the fault cuts, and how its probes read the nodes' output. */
 import { describe, expect, test } from "vitest";
-import { fakeCluster, healthyStatus } from "../../../../../fixtures/in-memory/fake-cluster.ts";
-import { manualClock } from "../../../../../fixtures/in-memory/manual-clock.ts";
+import { fakeCluster, healthyStatus } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
+import { manualClock } from "../../../../../fixtures/fakes/in-memory/manual-clock.ts";
 import { seededRandom, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry, MemberStatus } from "../../../../ledger/index.ts";
 import type { NodeDriver } from "../../../../sandbox/machine/index.ts";
