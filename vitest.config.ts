@@ -71,7 +71,7 @@ function onMachines(
 const config: ViteUserConfig = defineConfig({
   test: {
     // Set explicitly, because Vitest's auto-detected reporter can hide skipped tests.
-    reporters: ["default", "fixtures/helpers/vitest/skip-reporter.ts"],
+    reporters: ["default", "./fixtures/helpers/vitest/skip-reporter.ts"],
     // Code that runs in a child process or a thread, such as a drill's worker, is not counted.
     coverage: {
       include: ["harness/**/*.ts"],

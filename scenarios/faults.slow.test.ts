@@ -1,6 +1,10 @@
 /** Tries the fault of every scenario twice: with an injection that does nothing, and with the real one. */
 import { expect, test, type TestContext } from "vitest";
-import { drillProgramsOrSkip, injectInIsolatedWorker, EXPECTED_OBSERVATIONS } from "../fixtures/helpers/live/isolated-fault.ts";
+import {
+  drillProgramsOrSkip,
+  injectInIsolatedWorker,
+  EXPECTED_OBSERVATIONS,
+} from "../fixtures/helpers/live/isolated-fault.ts";
 import { listScenariosIn, type CatalogueEntry } from "../harness/runner/load/catalogue.ts";
 import { loadScenario } from "../harness/runner/load/load-scenario.ts";
 import { drillName, type Drill } from "../harness/drill/phases/index.ts";

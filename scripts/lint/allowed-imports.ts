@@ -156,7 +156,16 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
     ["index.ts"],
   ],
   runner: [
-    ["disks.ts", "git", "install.ts", "installations.ts", "interrupts.ts", "options.ts", "progress-entry.ts", "with-values.ts"],
+    [
+      "disks.ts",
+      "git",
+      "install.ts",
+      "installations.ts",
+      "interrupts.ts",
+      "options.ts",
+      "progress-entry.ts",
+      "with-values.ts",
+    ],
     ["reporter.ts"],
     ["events.ts", "load"],
     ["affected", "application", "function", "request.ts"],
@@ -247,7 +256,11 @@ export function importProblem(rootDir: string, fromFile: string, specifier: stri
 }
 
 /** Checks an import within one folder against `LAYERS`. */
-function layerProblem(folder: string, fromSegments: readonly string[], toSegments: readonly string[]): string | undefined {
+function layerProblem(
+  folder: string,
+  fromSegments: readonly string[],
+  toSegments: readonly string[],
+): string | undefined {
   const layers = LAYERS[folder];
   const fromPart = fromSegments[2] ?? "";
   const toPart = toSegments[2] ?? "";

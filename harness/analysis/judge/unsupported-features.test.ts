@@ -1,6 +1,14 @@
 /** Tests a store without revisions, and features that are wrongly declared unsupported. */
 import { describe, expect, test } from "vitest";
-import { AT, mapEntries, entriesOf, healthyLedger, NODES, without, withSpec } from "../../../fixtures/builders/ledgers/build.ts";
+import {
+  AT,
+  mapEntries,
+  entriesOf,
+  healthyLedger,
+  NODES,
+  without,
+  withSpec,
+} from "../../../fixtures/builders/ledgers/build.ts";
 import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../../fixtures/builders/ledgers/edit.ts";
 import {
   registerPlantedBugTests,

@@ -1,5 +1,12 @@
 import { expect, test } from "vitest";
-import { AT, entriesOf, mapEntries, patchEntries, withEntries, without } from "../../../fixtures/builders/ledgers/build.ts";
+import {
+  AT,
+  entriesOf,
+  mapEntries,
+  patchEntries,
+  withEntries,
+  without,
+} from "../../../fixtures/builders/ledgers/build.ts";
 import { fileChange, fileState } from "../../../fixtures/builders/ledgers/file-entries.ts";
 import { ledgerWithBackup, SAVE_STEP, snapshotAt } from "../../../fixtures/builders/ledgers/with-backup.ts";
 import type { EntryOf, Ledger, StepEntry } from "../../ledger/index.ts";

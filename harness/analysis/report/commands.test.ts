@@ -92,14 +92,6 @@ test("shows an entry that is out of order in the verdict and in summaries", () =
 });
 
 test("does not present a function's template as the executed command", () => {
-  const runbook = {
-    form: "function",
-    file: "r.ts",
-    text: "await $`rm ${file}`;",
-    sha256: "",
-    redactions: 0,
-  } as const;
-  const ledger = { ...healthy, header: { ...healthy.header, runbook } };
   const step = { ...firstStepOf(healthy), line: 1, command: "rm ${…}" };
 
   expect(commandsOf(step)).toMatchObject({ written: step.command, executed: undefined, isAdapted: false });

@@ -13,7 +13,14 @@ import {
   type Loss,
 } from "../judge/index.ts";
 import type { LedgerHeader, RunbookRecord } from "../../ledger/index.ts";
-import { count, describeData, describeRpo, describeSmallerDatabase, originOf, summarizeConcessions } from "../report/index.ts";
+import {
+  count,
+  describeData,
+  describeRpo,
+  describeSmallerDatabase,
+  originOf,
+  summarizeConcessions,
+} from "../report/index.ts";
 import { formatDuration, formatMeasured } from "./durations.ts";
 import {
   assumedMs,

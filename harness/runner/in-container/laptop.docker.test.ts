@@ -2,7 +2,12 @@
 import { expect, vi } from "vitest";
 import { test, type Laptop } from "../../../fixtures/helpers/image/laptop.ts";
 import { CTRL_C } from "../../../fixtures/helpers/live/real-terminal.ts";
-import { commandToFillInPlan, examplesOf, isUndecided, sampleLinesOf } from "../../../fixtures/helpers/live/user-project.ts";
+import {
+  commandToFillInPlan,
+  examplesOf,
+  isUndecided,
+  sampleLinesOf,
+} from "../../../fixtures/helpers/live/user-project.ts";
 
 vi.setConfig({ testTimeout: 900_000 });
 

@@ -3,7 +3,17 @@ import { existsSync, statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { z } from "zod";
-import { badInput, CONFIG_FILE, DrillError, isInside, messageOf, namesIn, parseInput, readTextFile, tryOr } from "../../core/index.ts";
+import {
+  badInput,
+  CONFIG_FILE,
+  DrillError,
+  isInside,
+  messageOf,
+  namesIn,
+  parseInput,
+  readTextFile,
+  tryOr,
+} from "../../core/index.ts";
 
 /** A drill's name and location. */
 export interface CatalogueEntry {

@@ -16,7 +16,16 @@ import { listProjectScenarios } from "../affected/select.ts";
 import { historyDir } from "../load/catalogue.ts";
 import { readScenarios } from "../load/read-scenarios.ts";
 import { judgeStoredRun } from "./stored-run.ts";
-import { ALLURE_PAGE, LEDGER_FILE, listRunFolders, RECORD_FILE, REPORT_FILE, RESULT_FILE, suiteTimestamp, writeAtomically } from "./run-folder.ts";
+import {
+  ALLURE_PAGE,
+  LEDGER_FILE,
+  listRunFolders,
+  RECORD_FILE,
+  REPORT_FILE,
+  RESULT_FILE,
+  suiteTimestamp,
+  writeAtomically,
+} from "./run-folder.ts";
 import { recordOf } from "./record.ts";
 import { readJsonOrNull } from "./past-runs.ts";
 import { listUnstartedRuns } from "./unstarted-runs.ts";

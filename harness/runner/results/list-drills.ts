@@ -1,7 +1,14 @@
 /** `list`: the drills with their last outcome and title. */
 import { relative, resolve } from "node:path";
 import type { RunRecord } from "../../analysis/judge/index.ts";
-import { availableDrills, NAME, SCENARIOS_DIR, scenarioOf, STARTER_DRILLS, type CatalogueEntry } from "../load/catalogue.ts";
+import {
+  availableDrills,
+  NAME,
+  SCENARIOS_DIR,
+  scenarioOf,
+  STARTER_DRILLS,
+  type CatalogueEntry,
+} from "../load/catalogue.ts";
 import { pastRuns } from "./past-runs.ts";
 import { readScenarios, type DrillSummary } from "../load/read-scenarios.ts";
 import { selectDrills } from "../load/select-drills.ts";

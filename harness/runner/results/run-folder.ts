@@ -1,6 +1,6 @@
 /** Run folders: ids, creation, file names and atomic writes. */
 import { randomBytes, randomInt } from "node:crypto";
-import { globSync, mkdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, lstatSync, mkdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DrillError, messageOf, namesIn, tryOr } from "../../core/index.ts";
 

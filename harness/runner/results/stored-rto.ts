@@ -2,7 +2,16 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { z } from "zod";
-import { badInput, DrillError, namesIn, pathForDisplay, printableLines, tryOr, unique, type Outcome } from "../../core/index.ts";
+import {
+  badInput,
+  DrillError,
+  namesIn,
+  pathForDisplay,
+  printableLines,
+  tryOr,
+  unique,
+  type Outcome,
+} from "../../core/index.ts";
 import {
   renderRtoPage,
   renderRtoText,

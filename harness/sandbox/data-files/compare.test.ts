@@ -11,7 +11,12 @@ import {
   type RaftEntryFields,
 } from "../../../fixtures/builders/inspect/dqlite-folder.ts";
 import { etcdFolder, walEntries, type FolderSpec } from "../../../fixtures/builders/inspect/etcd-folder.ts";
-import { withFlippedBits, inMemoryFolder, withoutFile, type FileContents } from "../../../fixtures/builders/inspect/folder.ts";
+import {
+  withFlippedBits,
+  inMemoryFolder,
+  withoutFile,
+  type FileContents,
+} from "../../../fixtures/builders/inspect/folder.ts";
 import { compareStores, type FolderComparison } from "./compare.ts";
 import { inspectStore, detectStoreKinds } from "./index.ts";
 import type { StoreReport } from "./report.ts";

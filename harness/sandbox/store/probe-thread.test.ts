@@ -19,7 +19,9 @@ beforeAll(async () => {
     privateKey: server.key ?? "",
     calls,
   };
-  member = new Worker(new URL("../../../fixtures/fakes/cluster/member-worker.ts", import.meta.url), { workerData: task });
+  member = new Worker(new URL("../../../fixtures/fakes/cluster/member-worker.ts", import.meta.url), {
+    workerData: task,
+  });
 
   const [port] = (await once(member, "message")) as [number];
   access = {

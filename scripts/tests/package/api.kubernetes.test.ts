@@ -1,7 +1,13 @@
 /** Runs a user's drill on kind, with the packed package. */
 import { rmSync } from "node:fs";
 import { afterAll, expect, test } from "vitest";
-import { installPackage, isUndecided, project, shell, writeHangDrill } from "../../../fixtures/helpers/live/user-project.ts";
+import {
+  installPackage,
+  isUndecided,
+  project,
+  shell,
+  writeHangDrill,
+} from "../../../fixtures/helpers/live/user-project.ts";
 
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 

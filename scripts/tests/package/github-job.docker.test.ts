@@ -6,7 +6,13 @@ import { afterAll, expect, test } from "vitest";
 import { runNightlyWorkflow } from "../../../fixtures/fakes/github/act.ts";
 import { startIssuesApi } from "../../../fixtures/fakes/github/issues-api.ts";
 import { seedCache } from "../../../fixtures/helpers/image/seed-cache.ts";
-import { COMMIT, installPackage, project, shell, writeQuickDrills } from "../../../fixtures/helpers/live/user-project.ts";
+import {
+  COMMIT,
+  installPackage,
+  project,
+  shell,
+  writeQuickDrills,
+} from "../../../fixtures/helpers/live/user-project.ts";
 import { engineEnvironment } from "../../../harness/sandbox/machine/index.ts";
 import { findEngine } from "../../../harness/sandbox/programs/index.ts";
 import { findDevTool } from "../../dev-tools.ts";

@@ -3,7 +3,14 @@ import { appendFileSync, globSync, mkdtempSync, readFileSync, rmSync } from "nod
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
-import { COMMIT, isUndecided, project, ROOT, shell, writeQuickDrills } from "../../../fixtures/helpers/live/user-project.ts";
+import {
+  COMMIT,
+  isUndecided,
+  project,
+  ROOT,
+  shell,
+  writeQuickDrills,
+} from "../../../fixtures/helpers/live/user-project.ts";
 import { scratchRun } from "../../../fixtures/helpers/machine/scratch-run.ts";
 import { parseSuite } from "../../../harness/analysis/judge/index.ts";
 import { removeRunResources } from "../../../harness/sandbox/machine/containers/engine.ts";

@@ -1,7 +1,12 @@
 /** The kubeadm tutorial, for a user who has only Node and Docker. */
 import { expect } from "vitest";
 import { test } from "../../../fixtures/helpers/image/laptop.ts";
-import { commandToFillInPlan, examplesOf, isUndecided, sampleLinesOf } from "../../../fixtures/helpers/live/user-project.ts";
+import {
+  commandToFillInPlan,
+  examplesOf,
+  isUndecided,
+  sampleLinesOf,
+} from "../../../fixtures/helpers/live/user-project.ts";
 
 const TUTORIAL = "docs/tutorials/kubeadm.md";
 

@@ -11,7 +11,11 @@ import {
 } from "../../../../fixtures/builders/ledgers/build.ts";
 import { expectedFailure } from "../../../../fixtures/builders/ledgers/expected-failures.ts";
 import { findingOf, registerPlantedBugTests } from "../../../../fixtures/builders/ledgers/planted.ts";
-import { BACKUP_AT_MS, ledgerWithApplication, ROLLOUT_AT_MS } from "../../../../fixtures/builders/ledgers/with-application.ts";
+import {
+  BACKUP_AT_MS,
+  ledgerWithApplication,
+  ROLLOUT_AT_MS,
+} from "../../../../fixtures/builders/ledgers/with-application.ts";
 import { ledgerWithClaim, withNewVolume } from "../../../../fixtures/builders/ledgers/with-claim.ts";
 import type { EntryOf, Ledger } from "../../../ledger/index.ts";
 import { renderVerdict, runReport } from "../../report/index.ts";

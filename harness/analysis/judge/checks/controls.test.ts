@@ -18,7 +18,11 @@ import {
   recoveryOnlyLedger,
   restartOnlyLedger,
 } from "../../../../fixtures/builders/ledgers/controls.ts";
-import { findingOf, registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
+import {
+  findingOf,
+  registerPlantedBugTests,
+  type PlantedBugCase,
+} from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { CheckId, CheckSpec, ControlSpec, ExpectedSideEffects, Ledger, StepEntry } from "../../../ledger/index.ts";
 import { judge } from "../index.ts";
 

@@ -1,6 +1,11 @@
 /** Planted ledgers: transactions of which a member holds a part. */
 import { describe, expect, test } from "vitest";
-import { mapEntries, entriesOf, healthyLedger, withoutReadBackKeys } from "../../../../fixtures/builders/ledgers/build.ts";
+import {
+  mapEntries,
+  entriesOf,
+  healthyLedger,
+  withoutReadBackKeys,
+} from "../../../../fixtures/builders/ledgers/build.ts";
 import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { CheckId, Ledger, OperationEntry } from "../../../ledger/index.ts";
 import { judge, type Finding } from "../index.ts";

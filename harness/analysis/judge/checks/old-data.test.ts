@@ -1,6 +1,13 @@
 /** Tests the check of lost members that return with their old data. */
 import { describe } from "vitest";
-import { AT, mapEntries, entriesOf, healthyLedger, without, withEntries } from "../../../../fixtures/builders/ledgers/build.ts";
+import {
+  AT,
+  mapEntries,
+  entriesOf,
+  healthyLedger,
+  without,
+  withEntries,
+} from "../../../../fixtures/builders/ledgers/build.ts";
 import {
   returningMembersLedger,
   LOST_NODES,

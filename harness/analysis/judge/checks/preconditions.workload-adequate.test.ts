@@ -9,7 +9,11 @@ import {
   withEntries,
   withSpec,
 } from "../../../../fixtures/builders/ledgers/build.ts";
-import { findingOf, registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
+import {
+  findingOf,
+  registerPlantedBugTests,
+  type PlantedBugCase,
+} from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { Ledger, OperationEntry } from "../../../ledger/index.ts";
 import { judge } from "../judge.ts";
 

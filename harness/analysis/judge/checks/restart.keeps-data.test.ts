@@ -1,6 +1,12 @@
 /** Tests data that changes between the two read-backs. */
 import { describe, expect, test } from "vitest";
-import { mapEntries, entriesOf, healthyLedger, without, withSpec } from "../../../../fixtures/builders/ledgers/build.ts";
+import {
+  mapEntries,
+  entriesOf,
+  healthyLedger,
+  without,
+  withSpec,
+} from "../../../../fixtures/builders/ledgers/build.ts";
 import { findingOf } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { CheckId, StoredKey, Ledger, OperationEntry } from "../../../ledger/index.ts";
 import { judge, type Finding } from "../index.ts";

@@ -1,6 +1,13 @@
 /** Tests wrong revisions, reads that no write explains, wrong client URLs and an early alert. */
 import { describe, expect, test } from "vitest";
-import { AT, mapEntries, entriesOf, healthyLedger, withEntries, withSpec } from "../../../../fixtures/builders/ledgers/build.ts";
+import {
+  AT,
+  mapEntries,
+  entriesOf,
+  healthyLedger,
+  withEntries,
+  withSpec,
+} from "../../../../fixtures/builders/ledgers/build.ts";
 import { withRollbackTo } from "../../../../fixtures/builders/ledgers/rolled-back.ts";
 import { findingOf, findingText } from "../../../../fixtures/builders/ledgers/planted.ts";
 import type { CheckId, Ledger, ListedMember, OperationEntry } from "../../../ledger/index.ts";

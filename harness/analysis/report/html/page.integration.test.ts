@@ -3,7 +3,14 @@ import fc from "fast-check";
 import type { Element, Nodes } from "hast";
 import { fromHtml } from "hast-util-from-html";
 import { describe, expect, test } from "vitest";
-import { AT, mapEntries, cutAt, healthyLedger, RUNBOOK_RECORD, without } from "../../../../fixtures/builders/ledgers/build.ts";
+import {
+  AT,
+  mapEntries,
+  cutAt,
+  healthyLedger,
+  RUNBOOK_RECORD,
+  without,
+} from "../../../../fixtures/builders/ledgers/build.ts";
 import { filtered } from "../../../../fixtures/builders/ledgers/filtered.ts";
 import { ledgerWithApplication } from "../../../../fixtures/builders/ledgers/with-application.ts";
 import { ledgerWithLoad } from "../../../../fixtures/builders/ledgers/with-load.ts";

@@ -46,7 +46,7 @@ export function stepsSection(ledger: Ledger, report: RunReport, files: readonly 
 
     return h(isInitial ? ".panel.initial" : ".panel", { id: anchorOf(ledger, step) }, [
       ...renderHeading(ledger, result, step),
-      ...renderCommands(ledger, step),
+      ...renderCommands(step),
       ...renderOutput(step, files),
       h("h4", "Changes"),
       renderDiff(ledger, changesByStep(ledger).get(step) ?? []) ?? note("None recorded."),
@@ -81,7 +81,7 @@ function renderHeading(ledger: Ledger, { timeline }: DrillResult, step: StartedS
   return [h("h3", [link, " ", stepChip(step)]), note([step.id, ...part, start, duration].join(" · "))];
 }
 
-function renderCommands(ledger: Ledger, step: StepEntry): readonly Element[] {
+function renderCommands(step: StepEntry): readonly Element[] {
   const { executed, isAdapted, written } = commandsOf(step);
   if (written === undefined || executed === undefined) {
     const command = written ?? executed;

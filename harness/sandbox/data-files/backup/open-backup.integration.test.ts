@@ -3,7 +3,13 @@ import { join } from "node:path";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { execaSync } from "execa";
 import { describe, expect, test, type TestContext } from "vitest";
-import { gzipBomb, snapshotOf, tarOf, zipOf, type ArchiveEntry } from "../../../../fixtures/builders/inspect/archives.ts";
+import {
+  gzipBomb,
+  snapshotOf,
+  tarOf,
+  zipOf,
+  type ArchiveEntry,
+} from "../../../../fixtures/builders/inspect/archives.ts";
 import { runInspect } from "../../../../fixtures/helpers/inspect-command.ts";
 import {
   closedSegment,

@@ -1,6 +1,11 @@
 /** Checks the key histories against a real API server, with changes made directly in etcd. */
 import { afterAll, expect, test } from "vitest";
-import { startKubeApi, apiProgramsOrSkip, N1, REQUEST_TIMEOUT_MS } from "../../../../fixtures/helpers/live/api-on-etcd.ts";
+import {
+  startKubeApi,
+  apiProgramsOrSkip,
+  N1,
+  REQUEST_TIMEOUT_MS,
+} from "../../../../fixtures/helpers/live/api-on-etcd.ts";
 import { readAllKeys, runInFreshShell } from "../../../../fixtures/helpers/live/etcd-cluster.ts";
 import {
   explainKey,

@@ -8,7 +8,11 @@ import {
   healthyStatus,
   sessionsThatCall,
 } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
-import { closedSegment, closedSegmentName, entriesOfTerm } from "../../../../../fixtures/builders/inspect/dqlite-folder.ts";
+import {
+  closedSegment,
+  closedSegmentName,
+  entriesOfTerm,
+} from "../../../../../fixtures/builders/inspect/dqlite-folder.ts";
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry, Recorder } from "../../../../ledger/index.ts";
 import { folderDisk } from "../../../../sandbox/machine/disk/open-disk.ts";

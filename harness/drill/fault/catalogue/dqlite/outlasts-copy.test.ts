@@ -3,7 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { fakeCluster } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
-import { closedSegment, closedSegmentName, entriesOfTerm } from "../../../../../fixtures/builders/inspect/dqlite-folder.ts";
+import {
+  closedSegment,
+  closedSegmentName,
+  entriesOfTerm,
+} from "../../../../../fixtures/builders/inspect/dqlite-folder.ts";
 import { folderDisk } from "../../../../sandbox/machine/disk/open-disk.ts";
 import type { ClusterNode } from "../../../../sandbox/store/index.ts";
 import { readMemberFile } from "../member-files.ts";
