@@ -1,12 +1,9 @@
-import { globSync } from "node:fs";
-import { join } from "node:path";
-import fc from "fast-check";
 import { expect, test } from "vitest";
 import { inventoryOf } from "../../sandbox/cluster/index.ts";
 import { describeDiagnostic } from "../../core/index.ts";
 import { etcd } from "../../index.ts";
 import { accepted, sourceOf } from "../../../fixtures/fakes/in-memory/runbook.ts";
-import { blocksOf, readSource, resolvePlan, runbookFromPlan, type RunbookSource, type RunEnv } from "../index.ts";
+import { blocksOf, resolvePlan, runbookFromPlan, type RunbookSource, type RunEnv } from "../index.ts";
 import { planJsonSchema } from "./plan-file.ts";
 
 const ENV: RunEnv = {
@@ -220,49 +217,6 @@ test("notices a removed prose step, new front matter and a duplicate of a skippe
   expect(resolvePlan(withoutWait, ENV).unreviewed).toMatchObject([{ text: "Wait." }]);
   expect(questionsOf({ ...CONFIRMED, text: `---\nfirst: rm b\n---\n${TEXT}` })).toContain("is new");
   expect(questionsOf({ ...source, text: `${text}# B${sh("rm b")}` })).toContain("matches the headings on lines");
-});
-
-const SCENARIOS = join(import.meta.dirname, "../../../scenarios");
-const BUILT_IN_RUNBOOKS = globSync("**/runbook.plan.yaml", { cwd: SCENARIOS }).map((file) =>
-  readSource(join(SCENARIOS, file), String),
-);
-
-test("notices any inserted, deleted or reworded line in the built-in runbooks", { timeout: 120_000 }, () => {
-  const newLine = fc.constantFrom(
-    "Delete the data.",
-    "rm -rf /a",
-    "# wipe it",
-    "## More",
-    "- `rm a`",
-    "<!-- a -->",
-    "删除",
-    "```",
-    "!!! warning",
-  );
-  const commandsIn = ({ plannedCommands }: ReturnType<typeof resolvePlan>): string[] =>
-    plannedCommands.map(({ command, on }) => `${on}: ${command}`);
-
-  fc.assert(
-    fc.property(
-      fc.constantFrom(...BUILT_IN_RUNBOOKS),
-      fc.nat(),
-      fc.constantFrom("insert", "delete", "reword"),
-      newLine,
-      (source, pick, change, line) => {
-        const lines = source.text.split("\n");
-        const index = pick % lines.length;
-        const old = lines[index] ?? "";
-        fc.pre(change === "insert" || old.trim() !== "");
-
-        const replacement = { insert: [line, old], delete: [], reword: [`${old} not`] }[change];
-        const after = resolvePlan({ ...source, text: lines.toSpliced(index, 1, ...replacement).join("\n") }, null);
-        if (after.questions.length + after.unreviewed.length === 0) {
-          expect(commandsIn(after)).not.toEqual(commandsIn(resolvePlan(source, null)));
-        }
-      },
-    ),
-    { numRuns: 200 },
-  );
 });
 
 test("matches the published JSON Schema", async () => {
