@@ -125,7 +125,7 @@ export const MEMBER_ENTRIES = taggedSchemas("kind", { atMs })({
     /** With its suffix, e.g. `kubelet.service`. A static pod has none. */
     unit: setting,
     event: z.enum(["started", "stopped", "failed"]),
-    /** Set if it is part of a restart that systemd made because of `Restart=`. */
+    /** Set if it is part of a restart that systemd made because of `Restart=`, or if a timer has fired for the last time. */
     isAutomatic: z.literal(true).exactOptional(),
   },
   /** When systemd has read the files of its units: at a boot, or at a `daemon-reload`. */

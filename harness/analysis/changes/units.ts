@@ -21,6 +21,18 @@ export function stepsThatChangedUnit(run: RecordedRun, node: string): readonly T
   return stepsOf(changes.filter((change) => isUnitFile(change, unit)));
 }
 
+/**
+ * Whether a timer has ended by itself after its last firing, as one from `systemd-run --on-active` does. That doesn't count
+ * if its file has changed, because a step may have taken away its later firings.
+ */
+export function hasTimerElapsed(run: RecordedRun, node: string, unit: string): boolean {
+  const last = entriesOf(run.ledger, "unit-change").findLast((change) => change.node === node && change.unit === unit);
+  const hasEndedByItself = unit.endsWith(".timer") && last?.event === "stopped" && last.isAutomatic === true;
+
+  const edits = changesOn(run, node).filter((change) => changesContents(change) && isUnitFile(change, unit));
+  return hasEndedByItself && edits.length === 0;
+}
+
 export interface UnitAt {
   readonly node: string;
   readonly unit: string;

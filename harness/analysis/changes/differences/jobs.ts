@@ -3,7 +3,7 @@ import { hostName, type ScheduledJob } from "../../../ledger/index.ts";
 import { affects, changesOn, stepsOf } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
 import type { TimedStep } from "../running-steps.ts";
-import { isUnitFile } from "../units.ts";
+import { hasTimerElapsed, isUnitFile } from "../units.ts";
 import { onHost, type ComparedMachine, type Difference, type MachineState } from "./difference.ts";
 
 export function* jobDifferences(machines: readonly ComparedMachine[], run: RecordedRun): Generator<Difference> {
@@ -14,7 +14,7 @@ export function* jobDifferences(machines: readonly ComparedMachine[], run: Recor
 
     for (const job of before.jobs ?? []) {
       const hasMoved = machines.some((other) => findJob(other.now, job) && !findJob(other.before, job));
-      if (hasMoved) continue;
+      if (hasMoved || hasTimerElapsed(run, before.node, job.source)) continue;
 
       if (machine?.role !== "member") yield* jobOfFormerMember(job, before, members, run);
       if (machine !== undefined) yield* compareJob(job, machine, run);

@@ -1,7 +1,7 @@
 /** Units that no longer start or work, and safeguards that the member's unit has lost. */
 import { changesContents, changesOn, stepsOf } from "../file-history.ts";
 import type { RecordedRun } from "../recorded-run.ts";
-import { stepsThatChangedUnit, stepsThatStoppedUnit } from "../units.ts";
+import { hasTimerElapsed, stepsThatChangedUnit, stepsThatStoppedUnit } from "../units.ts";
 import { unitsDownAfterBoot } from "./after-boot.ts";
 import { onHost, type ComparedMachine, type Difference } from "./difference.ts";
 import { serviceDifferences } from "./services.ts";
@@ -54,7 +54,7 @@ function* disabledUnits({ before, node, now }: ComparedMachine, run: RecordedRun
 
 function* stoppedTimers({ before, node, now }: ComparedMachine, run: RecordedRun): Generator<Difference> {
   for (const timer of before?.activeTimers ?? []) {
-    if (now.activeTimers?.includes(timer)) continue;
+    if (now.activeTimers?.includes(timer) || hasTimerElapsed(run, node, timer)) continue;
 
     const steps = stepsThatStoppedUnit(run, { node, unit: timer, atMs: now.atMs });
     const text = onHost(run, node, `${timer} is left stopped`);

@@ -126,11 +126,13 @@ function* changesIn(messages: readonly UnitMessage[]): Generator<ReadChange> {
     if (messageId === STOPPED) isAutomatic = messages[index - 1]?.messageId === RESTART_SCHEDULED;
     if (messageId === RESTART_SCHEDULED) isAutomatic = true;
 
-    // `umount` ends a mount without asking systemd, which then logs no stop.
-    const isUnmounted =
-      messageId === SUCCEEDED && unit.endsWith(".mount") && messages[index + 1]?.messageId !== STOPPED;
+    // `umount` ends a mount without asking systemd, which then logs no stop. So does a timer that has elapsed.
+    const hasEndedUnasked = messageId === SUCCEEDED && messages[index + 1]?.messageId !== STOPPED;
+    const isUnmounted = hasEndedUnasked && unit.endsWith(".mount");
+    const hasElapsed = hasEndedUnasked && unit.endsWith(".timer");
+    if (hasElapsed) isAutomatic = true;
 
-    const event = isUnmounted ? "stopped" : EVENT_BY_MESSAGE_ID[messageId];
+    const event = isUnmounted || hasElapsed ? "stopped" : EVENT_BY_MESSAGE_ID[messageId];
     if (event !== undefined) yield { changedAtMs: atMs, unit, event, ...(isAutomatic && { isAutomatic }) };
 
     if (messageId === FAILED || messageId === SUCCEEDED) isAutomatic = false;
