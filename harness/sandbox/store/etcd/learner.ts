@@ -3,15 +3,15 @@
  * leader's log and snapshot, and not from the database that clients read, so the two can differ.
  */
 import { z } from "zod";
-import { formatMs, waitUntil, type RunContext } from "../../../core/index.ts";
-import type { Item, KeyComparison } from "../../../ledger/index.ts";
+import { formatMs, isLoopbackUrl, waitUntil, type RunContext } from "../../../core/index.ts";
+import { effectiveSettings, type Item, type KeyComparison } from "../../../ledger/index.ts";
 import { configFileOf } from "../../machine/index.ts";
 import { currentUrl } from "../moved-hosts.ts";
 import type { NewMemberOptions } from "../store.ts";
 import { call } from "./call.ts";
 import type { Channel, Message, Rpc } from "./channel.ts";
 import { listRange } from "./contents.ts";
-import { learnerInvocation } from "./learner-command.ts";
+import { learnerInvocation, type Invocation } from "./learner-command.ts";
 import { reservePlace, startLearnerProcess, type LearnerProcess } from "./learner-process.ts";
 import { HEADER_ONLY_RESPONSE, MEMBER_LIST_RESPONSE, parseReply, RANGE_RESPONSE, RPC } from "./rpc.ts";
 import { prefixRange } from "./status.ts";
@@ -66,6 +66,9 @@ async function tryLearner(
   const { openChannel, run } = connections;
 
   using member = openChannel(connections.clientUrl);
+  const memberInvocation = { ...start, configuration: configFileOf(start)?.text };
+  await replaceDefaultPeerUrl(member, memberInvocation);
+
   const { header } = await call(member, RPC.put, { key: markerKeyOf(run) }, HEADER_ONLY_RESPONSE);
   const { members } = await call(member, RPC.memberList, { linearizable: true }, MEMBER_LIST_RESPONSE);
   const ownPeerUrl = members.find(({ ID }) => ID === header.member_id)?.peerURLs[0] ?? node.peerUrl;
@@ -86,7 +89,7 @@ async function tryLearner(
   const { directory } = place;
   const otherPeerUrls = members.map(({ peerURLs }) => peerURLs);
   const identity = { name: LEARNER_NAME, directory, clientUrl: currentUrl(clientUrl), peerUrl, otherPeerUrls };
-  const invocation = learnerInvocation({ ...start, configuration: configFileOf(start)?.text }, identity);
+  const invocation = learnerInvocation(memberInvocation, identity);
   const processOptions = { invocation, directory, workingDir: start.workingDir, timeoutMs: 3 * withinMs };
   using learner = openChannel(clientUrl);
 
@@ -109,6 +112,20 @@ async function tryLearner(
     readKeys(learner, revisionOnLearner),
   ]);
   return compareKeys(expected, found);
+}
+
+/**
+ * A restore without member flags lists the only member at localhost, where it may not listen. That does no harm until a
+ * member joins, and the verdict notes it. So this runs the `member update` that an operator would run before a join.
+ */
+async function replaceDefaultPeerUrl(channel: Channel, invocation: Invocation): Promise<void> {
+  const { members } = await call(channel, RPC.memberList, { linearizable: true }, MEMBER_LIST_RESPONSE);
+  const [member, ...others] = members;
+  if (member === undefined || others.length > 0 || !member.peerURLs.every(isLoopbackUrl)) return;
+
+  const advertised = effectiveSettings(invocation).get("initial-advertise-peer-urls") ?? "";
+  const peerURLs = advertised.split(",").filter((url) => url !== "" && !isLoopbackUrl(url));
+  if (peerURLs.length > 0) await call(channel, RPC.memberUpdate, { ID: member.ID, peerURLs }, HEADER_ONLY_RESPONSE);
 }
 
 interface Wait {

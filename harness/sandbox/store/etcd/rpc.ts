@@ -54,6 +54,7 @@ const PROTO_DEFINITIONS = `
   message MemberListResponse { ResponseHeader header = 1; repeated Member members = 2; }
   message MemberAddRequest { repeated string peerURLs = 1; bool isLearner = 2; }
   message MemberAddResponse { Member member = 2; }
+  message MemberUpdateRequest { uint64 ID = 1; repeated string peerURLs = 2; }
   message MemberRemoveRequest { uint64 ID = 1; }
 
   message LeaseGrantRequest { int64 TTL = 1; int64 ID = 2; }
@@ -102,6 +103,7 @@ export const RPC = {
   moveLeader: defineRpc("Maintenance/MoveLeader", "MoveLeaderRequest", "Empty"),
   memberList: defineRpc("Cluster/MemberList", "MemberListRequest", "MemberListResponse"),
   memberAdd: defineRpc("Cluster/MemberAdd", "MemberAddRequest", "MemberAddResponse"),
+  memberUpdate: defineRpc("Cluster/MemberUpdate", "MemberUpdateRequest", "HeaderOnly"),
   memberRemove: defineRpc("Cluster/MemberRemove", "MemberRemoveRequest", "HeaderOnly"),
   leaseGrant: defineRpc("Lease/LeaseGrant", "LeaseGrantRequest", "HeaderOnly"),
   leases: defineRpc("Lease/LeaseLeases", "Empty", "LeaseLeasesResponse"),
