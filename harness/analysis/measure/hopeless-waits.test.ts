@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { readRecording } from "../../../fixtures/suites/verdicts/recordings.ts";
 import { entriesOf } from "../../ledger/index.ts";
-import { isRefusedByAllPeers, isStartEntry, type StartEntry } from "./hopeless-waits.ts";
+import { isRefusedByAllPeers, isStartEntry, loggedClusterIdOf, type StartEntry } from "./hopeless-waits.ts";
 
 const NODES = [1, 2, 3].map((number) => ({ name: `n${number}`, address: `10.0.0.${number}` }));
 const STEP_START_MS = 1000;
@@ -61,4 +61,10 @@ test("finds the refusal in a real run with a token for each member", async () =>
   const entries = ledger.entries.filter(isStartEntry).filter(({ atMs }) => atMs < runbookEndMs);
 
   expect(isRefusedByAllPeers({ entries, nodes }, "etcd-1", 0)).toBe(true);
+});
+
+test("gives a logged cluster id in the form of a status, so that the two can be compared", () => {
+  const entries = memberOn("n1", { clusterId: "9206bc7149b5d202" });
+
+  expect(loggedClusterIdOf(entries, "n1")).toBe("10522304774151721474");
 });

@@ -1,4 +1,5 @@
 /** Decides during a drill that a wait cannot succeed, so that it can end sooner. If in doubt, the wait goes on. */
+import { tryOr } from "../../core/index.ts";
 import type { EntryOf, LedgerEntry } from "../../ledger/index.ts";
 
 /** Logs are read twice a second, so an earlier line may come from the member's previous process. */
@@ -41,9 +42,13 @@ export function isRefusedByAllPeers({ entries, nodes }: StartEvidence, node: str
   return peers.length > 0 && peers.every(isInOtherCluster);
 }
 
-/** The cluster of a running member that has no quorum, and so answers no probe. Undefined unless its log names it. */
+/**
+ * The cluster of a running member that has no quorum, and so answers no probe. Undefined unless its log names it. The log
+ * has the id in hex, and this returns it in decimal, as a status does.
+ */
 export function loggedClusterIdOf(entries: readonly StartEntry[], node: string): string | undefined {
-  return refusedMemberOn(entries, node)?.clusterId;
+  const hexId = refusedMemberOn(entries, node)?.clusterId;
+  return hexId === undefined ? undefined : tryOr(() => String(BigInt(`0x${hexId}`)), undefined);
 }
 
 interface RefusedMember {

@@ -13,6 +13,7 @@ test.for([
   { unit: "ran before the fault", properties: `Id=old.service\n${RUNNING}`, isBusy: false },
   { unit: "has finished", properties: "Id=new.service\nActiveState=active\nSubState=exited", isBusy: false },
   { unit: "keeps crashing", properties: "Id=old.service\nActiveState=activating\nNRestarts=2", isBusy: false },
+  { unit: "is a target", properties: "Id=multi-user.target\nActiveState=inactive\nJob=1", isBusy: false },
   { unit: "belongs to systemd", properties: `Id=systemd-hostnamed.service\n${RUNNING}`, isBusy: false },
 ])("decides whether a unit that $unit may still cure a failure", async ({ isBusy, properties }) => {
   const units = await readUnits({ run: async () => properties });

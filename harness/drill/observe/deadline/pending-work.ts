@@ -25,6 +25,8 @@ export function busyUnitsOf(units: readonly UnitState[], activeBefore: readonly 
 
   const isBusy = (unit: UnitState): boolean => {
     if (SCHEDULERS.has(unit.name)) return isUnitActive(unit);
+    // A target runs nothing. After a boot, it only waits for its units, such as a member that lacks its quorum.
+    if (unit.name.endsWith(".target")) return false;
     if (unit.restartCount >= RESTARTS_OF_A_LOOP) return false;
     if (isUnitStarting(unit)) return true;
 
