@@ -9,7 +9,7 @@ import { BASE_IMAGE, findImage, type DockerEngine } from "../harness/sandbox/pro
 import { isRegistryReachable } from "./build-imitations/registry.ts";
 
 const ROOT = dirname(import.meta.dirname);
-const DRILL = "etcd-quorum-loss";
+const DRILL = "etcd-quorum-loss-snapshot-restore.live-member";
 const RECORDING = join(ROOT, `fixtures/recordings/${DRILL}.passed/ledger.ndjson.gz`);
 
 const executionMode = await chooseExecutionMode();

@@ -88,7 +88,7 @@ test("shows a recorded run in npm start without Linux and Docker, and keeps it o
   const textOf = (file: string): string => readFileSync(join(runDir, file), "utf8");
   expect(textOf("report.html")).toContain("<title>RECORDED");
   expect(textOf("summary.md")).toMatch(/^## RECORDED/);
-  expect(textOf("junit.xml")).toContain('name="etcd-quorum-loss (RECORDED)"');
+  expect(textOf("junit.xml")).toContain('name="etcd-quorum-loss-snapshot-restore.live-member (RECORDED)"');
   expect(textOf("record.json")).toContain("RECORDED");
 
   const result = JSON.parse(textOf("result.json"));

@@ -11,7 +11,7 @@ const ROOT = join(import.meta.dirname, "../../..");
 /** The heading and the verdict take the other half of a screen. */
 const MAX_PROGRESS_LINES = 14;
 
-test("logs the first drill in a screenful, with one line for each numbered heading", async () => {
+test("logs etcd-quorum-loss in a screenful, with one line for each numbered heading", async () => {
   const ledger = await readRecording("etcd-quorum-loss.passed");
   const { plannedCommands } = resolvePlan(
     readSource(join(ROOT, "scenarios/etcd/quorum-loss/runbook.md"), basename),
