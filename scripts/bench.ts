@@ -57,7 +57,8 @@ for (const name of options.only.split(",")) {
   }
 
   await using folder = await mkdtempDisposable(join(tmpdir(), "drillbook-bench-"));
-  const caption = `Medians of ${roundCount} rounds (lowest to highest), Node ${process.versions.node}, ${cpus().length} processors.`;
+  const method = roundCount === 1 ? "One round" : `Medians of ${roundCount} rounds (lowest to highest)`;
+  const caption = `${method}, Node ${process.versions.node}, ${cpus().length} processors.`;
   const rows = await benchmark(folder.path, roundCount);
   if (rows.length === 0) continue;
 

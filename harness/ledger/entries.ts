@@ -214,6 +214,8 @@ const PER_CLUSTER_ENTRIES = taggedSchemas("kind", { atMs })({
     actor: actor.nullable(),
     /** For `signalled`: when systemd was asked to stop the service, or saw a `kill` end it. The entry is recorded later. */
     requestedAtMs: atMs.exactOptional(),
+    /** The service that ran `systemctl` at that moment, as a watchdog does. The actor is then the same as for a shell. */
+    requestedBy: setting.exactOptional(),
     /** For `started`: when systemd forked the process. The entry is recorded later, once its actor is known. */
     startedAtMs: atMs.exactOptional(),
     /** The start command as it ran, for `started`; else null. */

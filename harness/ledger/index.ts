@@ -18,7 +18,7 @@ export { areSettingsKnown, effectiveSettings, parseConfigFile } from "./settings
 export { frontMatterOf, withoutFrontMatter } from "./front-matter.ts";
 export * from "./header.ts";
 export { HOST_RESOURCES } from "./refusal-entries.ts";
-export { entriesOf, installFailureOf, readLedger, type Ledger } from "./reader.ts";
+export { entriesOf, formatIssues, installFailureOf, readLedger, type Ledger } from "./reader.ts";
 export { LEDGER_SCHEMA_VERSION } from "./upgrades.ts";
 export { confirmationsOf, restoredPathOf, type Confirmation } from "./confirmations.ts";
 export { redactVariable, RunFilter } from "./filter.ts";

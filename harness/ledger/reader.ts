@@ -164,7 +164,8 @@ export function parseEntry(value: unknown): LedgerEntry | string {
   return result.success ? result.data : formatIssues(result.error);
 }
 
-function formatIssues(error: z.ZodError): string {
+/** What a stored file lacks or has wrong, as one line. */
+export function formatIssues(error: z.ZodError): string {
   return error.issues
     .map((issue) => (issue.path.length === 0 ? issue.message : `${issue.path.join(".")}: ${issue.message}`))
     .join("; ");

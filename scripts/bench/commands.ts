@@ -74,12 +74,10 @@ export async function timeCommands(packages: readonly string[], folder: string, 
 
     const usual = await timeRounds(command, packages, usualProject, rounds);
     rows.push(rowOf(name, usual));
-    console.log(rows.at(-1));
     if (command.hasNoInput) continue;
 
     const large = await timeRounds(command, packages, largeProject, rounds);
     rows.push(rowOf(`${name}, ten times the input`, large, usual));
-    console.log(rows.at(-1));
   }
 
   return rows;

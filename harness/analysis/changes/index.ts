@@ -19,6 +19,7 @@ export * from "./recorded-run.ts";
 export * from "./running-steps.ts";
 export * from "./setting-history.ts";
 export * from "./settings.ts";
-export { scheduledRuns, timerThatStarted } from "./timer-changes.ts";
+export { scheduledRuns } from "./timer-changes.ts";
 export * from "./unit-states.ts";
 export * from "./units.ts";
+export { watchdogBehind } from "./watchdogs.ts";

@@ -7,7 +7,7 @@ import {
   fileChanges,
   hasCompleteChangeLog,
   startTimeOf,
-  timerThatStarted,
+  watchdogBehind,
   type FileChange,
 } from "../changes/index.ts";
 import { formatProbed, memoize } from "../../core/index.ts";
@@ -59,9 +59,9 @@ export function describeSelfHealing(evidence: Evidence): string | undefined {
 
 function adviseAgainstRestarts({ all, inRecovery, ledger }: Evidence): string {
   const restarts = inRecovery("process").filter((entry) => isAutomaticStart(entry, ledger));
-  const [timer] = restarts.flatMap((entry) => timerThatStarted(ledger, entry) ?? []);
-  if (timer !== undefined) {
-    return `The job of ${timer} started ${ledger.header.storeProgram}. Choose a fault that lasts: loseMachines() if the runbook sets up new machines, or else one that a start does not cure, such as damaged data.`;
+  const [watchdog] = restarts.flatMap((entry) => watchdogBehind(ledger, entry) ?? []);
+  if (watchdog !== undefined) {
+    return `Your site's ${watchdog} started ${ledger.header.storeProgram}. Choose a fault that lasts: loseMachines() if the runbook sets up new machines, or else one that a start does not cure, such as damaged data.`;
   }
 
   const nodes = [...all("own-restart").flatMap((restart) => restart.nodes), ...restarts.map(({ node }) => node)];
@@ -198,23 +198,23 @@ function hasRecoveredWithoutMemberChange(evidence: Evidence): boolean {
   return !hasChangedMember && !hasChangedData;
 }
 
-/** Whether a unit's `Restart=` or a timer has started a member, although the drill does not expect it to heal. */
+/** Whether a unit's `Restart=` or a watchdog has started a member, although the drill does not expect it to heal. */
 function hasUnexpectedRestart({ all, inRecovery, ledger, spec }: Evidence): boolean {
   if (all("own-restart").some(({ isExpected }) => !isExpected)) return true;
 
   const memberEvents = inRecovery("process").filter(({ process }) => spec.memberServices?.includes(process));
-  return spec.needsRunbook === true && memberEvents.some((entry) => timerThatStarted(ledger, entry) !== undefined);
+  return spec.needsRunbook === true && memberEvents.some((entry) => watchdogBehind(ledger, entry) !== undefined);
 }
 
 function isAutomaticStart(entry: ProcessEntry, ledger: Ledger): boolean {
-  const timer = timerThatStarted(ledger, entry);
-  const isByWatchdog = timer !== undefined && timer !== `${entry.process}.timer`;
+  const watchdog = watchdogBehind(ledger, entry);
+  const isByWatchdog = watchdog !== undefined && watchdog !== `${entry.process}.timer`;
 
   return entry.event === "started" && (entry.actor === null || isByWatchdog);
 }
 
 function isByRunbook(entry: ProcessEntry, ledger: Ledger): boolean {
-  return entry.actor === "runbook" && timerThatStarted(ledger, entry) === undefined;
+  return entry.actor === "runbook" && watchdogBehind(ledger, entry) === undefined;
 }
 
 function isByRecoveryStep({ steps }: FileChange): boolean {

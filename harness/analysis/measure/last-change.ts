@@ -4,7 +4,7 @@ import {
   fileChanges,
   hasCompleteChangeLog,
   isUnitFile,
-  timerThatStarted,
+  watchdogBehind,
   type FileChange,
 } from "../changes/index.ts";
 import { areSettingsKnown, entriesOf, type EntryOf, type Ledger } from "../../ledger/index.ts";
@@ -54,14 +54,14 @@ function contentChangeTimes(ledger: Ledger): readonly number[] {
     .map(({ untilMs }) => untilMs);
 }
 
-/** Another service, such as a backup job, does not count. Nor does a start by one of the site's timers. */
+/** Another service, such as a backup job, does not count. Nor does a start by the site's watchdog. */
 function processChangeTimes(ledger: Ledger): readonly number[] {
   const memberProcesses = new Set(entriesOf(ledger, "member-state").map(({ process }) => process));
 
   return entriesOf(ledger, "process")
     .filter(({ actor, event }) => actor === "runbook" && event !== "exited")
     .filter(({ process }) => memberProcesses.size === 0 || memberProcesses.has(process))
-    .filter((entry) => timerThatStarted(ledger, entry) === undefined)
+    .filter((entry) => watchdogBehind(ledger, entry) === undefined)
     .map(({ atMs }) => atMs);
 }
 

@@ -50,7 +50,7 @@ export function certificatesOfSite(site: Site, host: SiteHost | undefined, membe
 }
 
 /** A member is a TLS client too: of its peers, and of itself through its HTTP gateway on loopback. */
-export function certificatesOfSettings({ host, service, workingDir }: EtcdMember): WantedCertificate[] {
+export function certificatesOfSettings(site: Site, { host, service, workingDir }: EtcdMember): WantedCertificate[] {
   const pathOf = (setting: string): string | undefined => {
     const path = service.settings[setting];
     return path ? posix.resolve("/", workingDir, path) : undefined;
@@ -58,7 +58,8 @@ export function certificatesOfSettings({ host, service, workingDir }: EtcdMember
 
   const [name = host.name] = [...listIn(service, "peer-cert-allowed-cn"), ...listIn(service, "peer-allowed-cn")];
   const allowedHosts = [...listIn(service, "peer-cert-allowed-hostname"), ...listIn(service, "peer-allowed-hostname")];
-  const subject = { name, addresses: [...serverNamesOf(host), ...allowedHosts] };
+  const servers = site.sharedCertificate === true ? site.hosts : [host];
+  const subject = { name, addresses: [...new Set(servers.flatMap(serverNamesOf)), ...allowedHosts] };
 
   return ["", "peer-", "client-", "peer-client-"].map((prefix) => ({
     ca: pathOf(`${prefix}trusted-ca-file`),

@@ -42,7 +42,10 @@ export async function removeUnusedAccount(machine: Machine, site: Site, { group,
 export function filesOf({ first, memberByHost, site }: EtcdSite): readonly string[] {
   const paths = site.hosts.flatMap((host) => {
     const member = memberByHost.get(host.name);
-    const certificates = [...certificatesOfSite(site, host, first), ...(member ? certificatesOfSettings(member) : [])];
+    const certificates = [
+      ...certificatesOfSite(site, host, first),
+      ...(member ? certificatesOfSettings(site, member) : []),
+    ];
 
     return [...Object.keys(host.files), ...pathsOf(certificates), ...programFilesOf(host, member ?? first)];
   });
@@ -62,7 +65,7 @@ export async function prepareHost(node: Machine, host: SiteHost, setup: EtcdHost
   const files = Object.entries(host.files).filter(([path]) => !isBare || member?.service.unitFiles.includes(path));
   await writeSiteFiles(node, Object.fromEntries(files));
 
-  const ofSettings = member === undefined || isBare ? [] : certificatesOfSettings(member);
+  const ofSettings = member === undefined || isBare ? [] : certificatesOfSettings(site, member);
   const ofSite = isBare ? [] : certificatesOfSite(site, host, first);
   await writeCertificates(node, [...ofSite, ...ofSettings], authority);
   if (member === undefined) return;

@@ -62,7 +62,10 @@ export function isBareCommand(line: string): boolean {
   return COMMON_PROGRAMS.has(program);
 }
 
+/** A line that begins with a script's name, such as `Verify.sh` or `01-restore.sh`, is a command. */
 export function looksLikeOutput(line: string): boolean {
+  if (/^\s*[\w./-]+\.(?:sh|bash|py|pl)(?:\s|$)/.test(line)) return false;
+
   const startsOutsideAscii = /^\s*[^ -~\t]/.test(line);
   return startsOutsideAscii || OUTPUT_STARTS.some((start) => start.test(line.trimStart()));
 }

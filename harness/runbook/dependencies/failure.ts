@@ -38,7 +38,8 @@ export function failureOf(command: FailedCommand, context: FailureContext): Fail
     context.snippets.some(({ isOpaque }) => isOpaque === true) ||
     scope.calls.some((call) => setsPath(call) || isUnseenSource(call) || programOf(call) === "alias");
 
-  return { calls, nestedCalls, exitCode: command.exitCode, stubs: context.stubs, mayHaveOtherCommands };
+  const { exitCode } = command;
+  return { calls, nestedCalls, surroundingCalls: scope.calls, exitCode, stubs: context.stubs, mayHaveOtherCommands };
 }
 
 /** Lists the calls of these commands, and of the scripts and functions that they call. */

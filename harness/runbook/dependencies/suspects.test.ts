@@ -34,6 +34,12 @@ test.for<readonly [string, number, readonly string[]]>([
   ["curl https://hooks.example.test/a", 23, []],
   ["mkfs.ext4 -F /dev/sdb", 1, ["/dev/sdb"]],
   ["dd if=/dev/disk/by-id/data of=/dev/shm/copy", 1, ["/dev/disk/by-id/data"]],
+  ["DISK=${1:-/dev/sdb}; dd if=$DISK of=/srv/copy", 1, ["/dev/sdb"]],
+  ['for disk in /dev/sdb /dev/sdc; do dd if="$disk" of=/srv/copy; done', 1, ["/dev/sdb", "/dev/sdc"]],
+  ['mkfs.ext4 "$1"', 1, ["/dev/disk"]],
+  ["mount -o ro,loop /srv/backup.img /mnt", 32, ["/dev/loop-control"]],
+  ["losetup -f /srv/backup.img", 1, ["/dev/loop-control"]],
+  ['mount --bind "$1" /mnt', 32, []],
   ["kubectl apply -f /dev/stdin", 1, []],
 ])("suspects after %j has exited with %i: %j", ([text, exitCode, expected]) => {
   const suspects = suspectsOf(failureOf({ text, exitCode }, CONTEXT));

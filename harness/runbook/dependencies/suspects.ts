@@ -7,7 +7,8 @@ import { isFailureIgnored, mayFail } from "../commands/failure.ts";
 import { lookedUpBy } from "../commands/flow.ts";
 import { redirectedFilesOf, type ProgramCall } from "../commands/list-calls.ts";
 import { wordsOf } from "../commands/calls.ts";
-import { isDevice, type Dependency } from "./dependency.ts";
+import type { Dependency } from "./dependency.ts";
+import { devicesOf } from "./devices.ts";
 import { dependenciesOfCall, loginsOf, sshKeysOf } from "./of-call.ts";
 import type { NamedDependency } from "./of-stop.ts";
 import { repositoryOfCall } from "./packages.ts";
@@ -20,6 +21,8 @@ export interface Failure {
   readonly calls: readonly ProgramCall[];
   /** The calls in the scripts and functions that the step has called. Any of them may not have run. */
   readonly nestedCalls: readonly ProgramCall[];
+  /** The calls of the whole runbook or script, which may have set the step's variables. */
+  readonly surroundingCalls: readonly ProgramCall[];
   readonly exitCode: number;
   /** The names of the site's stubs. */
   readonly stubs: readonly string[];
@@ -57,7 +60,7 @@ export function suspectsOf(failure: Failure): readonly NamedDependency[] {
   const ofFailedCall = findFailedCall(calls).flatMap((call) => [
     ...dependenciesOf(call).filter(({ kind }) => kind !== "program" || hidesNotFound(call, failure)),
     ...unservedUrlsOf(call, stubs, exitCode).map((url) => ({ ...url, host: call.host })),
-    ...devicesOf(call),
+    ...devicesOf(call, failure.surroundingCalls),
   ]);
   return [...ofFailedCall, ...byExitCode];
 }
@@ -110,12 +113,6 @@ function dependenciesOf(call: ProgramCall): readonly NamedDependency[] {
   const named = dependenciesOfCall(call).filter(({ kind }) => kind !== "host" && kind !== "url");
   const all = [...repositoryOfCall(call), ...ipv6HostsOf(call), ...(call.isFunction ? [] : named), ...lookedUp];
   return all.map((dependency) => ({ ...dependency, host: call.host }));
-}
-
-/** The devices among a call's arguments, also in `of=/dev/sdb`. */
-function devicesOf({ host, words }: ProgramCall): readonly NamedDependency[] {
-  const files = words.map((word): NamedDependency => ({ kind: "file", name: word.replace(/^[io]f=/, ""), host }));
-  return files.filter(isDevice);
 }
 
 /** The IPv6 address, the user and the key with which a call logs in. */

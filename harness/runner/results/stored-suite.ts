@@ -1,6 +1,7 @@
 /** Reads and writes suites: several runs with one verdict. */
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { z } from "zod";
 import { badInput, DrillError, messageOf, printableLines } from "../../core/index.ts";
 import {
   isReplaced,
@@ -12,6 +13,7 @@ import {
   type SuiteResult,
 } from "../../analysis/judge/index.ts";
 import { renderSuiteVerdict, writeSuiteReports } from "../../analysis/report/index.ts";
+import { formatIssues } from "../../ledger/index.ts";
 import type { Events } from "../events.ts";
 import type { Summary } from "../reporter.ts";
 import { makeRunFolder, SUITE_FILE, writeAtomically } from "./run-folder.ts";
@@ -89,6 +91,7 @@ export function readSuite(file: string): SuiteResult {
   try {
     return parseSuite(readFileSync(file, "utf8"));
   } catch (error) {
-    throw badInput(`${file} cannot be read: ${messageOf(error)}`);
+    const reason = error instanceof z.ZodError ? formatIssues(error) : messageOf(error);
+    throw badInput(`${file} cannot be read: ${reason}. To report on one of its runs, pass that run's directory.`);
   }
 }

@@ -93,6 +93,7 @@ export function loadSite(path: string, base: string = process.cwd()): Site {
     databaseBytes: yaml.databaseBytes,
     users,
     certificates,
+    sharedCertificate: yaml.sharedCertificate,
     variables,
     packages: yaml.packages,
     stubs,

@@ -152,6 +152,9 @@ export const SITE_SCHEMA = z
     certificates: z
       .array(CERTIFICATE)
       .describe("Additional certificates to generate. Those in etcd's configuration are generated automatically."),
+    sharedCertificate: YAML_BOOLEAN.describe(
+      "Whether each member's certificate is valid for all hosts. Default: false.",
+    ),
     variables: z
       .record(variableName, z.string())
       .describe("Environment variables to set in every shell, such as `ETCDCTL_CACERT`."),

@@ -16,6 +16,8 @@ export interface Site {
   readonly users: Readonly<Record<string, SiteUser>>;
   /** Certificates to generate, in addition to those in the members' configuration. */
   readonly certificates: readonly SiteCertificate[];
+  /** Whether each member's certificate is valid for all hosts. Default: only for its own. */
+  readonly sharedCertificate?: boolean | undefined;
   /** Environment variables to set in every shell. */
   readonly variables: Readonly<Record<string, string>>;
   /** The names of the Debian packages for all machines, or on kind for the workstation. Default: none. */

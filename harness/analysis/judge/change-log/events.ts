@@ -5,7 +5,7 @@ import {
   isAutomaticStart,
   isStandInFlag,
   scheduledRuns,
-  timerThatStarted,
+  watchdogBehind,
   type MemberState,
   type Moment,
 } from "../../changes/index.ts";
@@ -73,19 +73,19 @@ function unitEvent(ledger: Ledger, entry: EntryOf<"unit-change">): ChangeEvent {
   const isScheduled = scheduledRuns(ledger)
     .filter((run) => run.node === node && run.timer === unit.replace(/service$/, "timer"))
     .some(({ fromMs, untilMs }) => fromMs <= changedAtMs && changedAtMs <= untilMs + JOB_END_MS);
-  const isAutomatic = entry.isAutomatic ?? (isScheduled || isStartedByTimer(ledger, entry));
+  const isAutomatic = entry.isAutomatic ?? (isScheduled || isStartedByWatchdog(ledger, entry));
 
   const effect = event === "started" ? "added" : "removed";
   return { atMs: changedAtMs, isAutomatic, change: { subject: "unit", effect, node, name: unit, detail: event } };
 }
 
-function isStartedByTimer(ledger: Ledger, { changedAtMs, event, node, unit }: EntryOf<"unit-change">): boolean {
-  if (event !== "started" || scheduledRuns(ledger).length === 0) return false;
+function isStartedByWatchdog(ledger: Ledger, { changedAtMs, event, node, unit }: EntryOf<"unit-change">): boolean {
+  if (event !== "started") return false;
 
   const start = entriesOf(ledger, "process")
     .filter((entry) => entry.event === "started" && entry.node === node && `${entry.process}.service` === unit)
     .findLast(({ atMs, startedAtMs = atMs }) => startedAtMs <= changedAtMs + JOB_END_MS);
-  return start !== undefined && timerThatStarted(ledger, start) !== undefined;
+  return start !== undefined && watchdogBehind(ledger, start) !== undefined;
 }
 
 const AUTHENTICATION_TEXTS = { added: "enabled", removed: "disabled", changed: "revision changed" };

@@ -22,6 +22,7 @@ import {
   watchExecs,
   type ServiceStart,
 } from "./service-processes.ts";
+import { ServiceRequests } from "./service-requests.ts";
 import { definitionOf, endsWithFirstProcess, hasHelperCommands, readEndedRun, readQuietKill } from "./unit.ts";
 
 interface ServicesOptions extends ServiceLogOptions {
@@ -43,6 +44,8 @@ interface NewProcess {
   readonly identity: ProcessIdentity;
   readonly firstSeen: ServiceStart;
   readonly invocation: string;
+  /** The service that asked for the start, if one did. */
+  readonly requestedBy: string | undefined;
 }
 
 /** A start that the harness has asked for. It resolves once it is recorded. */
@@ -65,6 +68,7 @@ const STOP_TIMEOUT_MS = 100_000;
 export class Services implements AsyncDisposable {
   readonly #options: ServicesOptions;
   readonly #poller: ServicePoller;
+  readonly #requests: ServiceRequests;
 
   // All by the service's name.
   readonly #running = new Map<string, RunningService>();
@@ -85,6 +89,7 @@ export class Services implements AsyncDisposable {
 
   constructor(options: ServicesOptions) {
     this.#options = options;
+    this.#requests = new ServiceRequests(options.group);
     this.#poller = new ServicePoller({
       group: options.group,
       poll: (names) => this.#poll(names),
@@ -270,6 +275,7 @@ export class Services implements AsyncDisposable {
   #poll(names = nonSystemServicesIn(this.#options.group)): void {
     const { group } = this.#options;
 
+    this.#requests.poll(names);
     this.#findExits();
 
     for (const name of names) {
@@ -293,7 +299,7 @@ export class Services implements AsyncDisposable {
 
     const invocationLink = `/run/systemd/units/invocation:${name}.service`;
     const invocation = invocationOf(identity.pid) || tryOr(() => disk.readLink(invocationLink), "");
-    const found = { identity, firstSeen, invocation };
+    const found = { identity, firstSeen, invocation, requestedBy: this.#requests.requesterOf(name) };
 
     // After a crash, the main process's children stay in the cgroup until systemd has killed them.
     const mayBeLeftover = invocation === this.#lastInvocations.get(name) && endsWithFirstProcess(name, disk);
@@ -320,7 +326,7 @@ export class Services implements AsyncDisposable {
     this.#findExits();
   }
 
-  #onStart(name: string, { firstSeen, identity: main, invocation }: NewProcess): void {
+  #onStart(name: string, { firstSeen, identity: main, invocation, requestedBy }: NewProcess): void {
     this.#reportStart(name, { ...firstSeen, ...definitionOf(name, this.#options) });
 
     const pendingStart = this.#pendingStarts.get(name);
@@ -341,7 +347,11 @@ export class Services implements AsyncDisposable {
       // The time is unknown if the process exited while it was being read.
       const origin = Number.isNaN(startedAtMs) ? { actor } : { actor, startedAtMs };
 
-      service.record("started", { ...origin, ...commandFieldsOf(firstSeen) });
+      service.record("started", {
+        ...origin,
+        ...(requestedBy !== undefined && { requestedBy }),
+        ...commandFieldsOf(firstSeen),
+      });
       pendingStart?.resolve();
     });
     void this.#recordExecs(service, firstSeen);
@@ -409,10 +419,12 @@ export class Services implements AsyncDisposable {
     }
 
     this.#logs.get(name)?.noteExit();
-    this.#enqueue(async () => this.#recordExit(service));
+    const requestedBy = this.#requests.requesterOf(name);
+    this.#enqueue(async () => this.#recordExit(service, requestedBy));
   }
 
-  async #recordExit(service: RunningService): Promise<void> {
+  async #recordExit(service: RunningService, requestedBy: string | undefined): Promise<void> {
+    const requester = requestedBy !== undefined && { requestedBy };
     const exit = this.#poweredOffBy === null ? await this.#awaitExit(service.invocation) : null;
     const signalIfUnknown = this.#poweredOffBy === null ? null : "SIGKILL";
     const { exitCode = null, signal = signalIfUnknown, stoppingAtUnixMs } = exit ?? {};
@@ -423,7 +435,7 @@ export class Services implements AsyncDisposable {
     if (actor === null && stoppingAtUnixMs !== undefined) {
       actor = this.#shellActor;
       const requestedAtMs = runTimeOf(this.#options.run.clock, stoppingAtUnixMs);
-      service.record("signalled", { actor, signal: "SIGTERM", requestedAtMs });
+      service.record("signalled", { actor, signal: "SIGTERM", requestedAtMs, ...requester });
     } else if (actor === null && wasKilled) {
       actor = this.#shellActor;
       service.record("signalled", { actor, signal });
@@ -431,7 +443,7 @@ export class Services implements AsyncDisposable {
       return this.#recordCleanExit(service);
     }
 
-    service.record("exited", { actor, exitCode, signal });
+    service.record("exited", { actor, exitCode, signal, ...requester });
   }
 
   /** The journal has the same message for an exit with status 0 and for a plain `kill`. */
