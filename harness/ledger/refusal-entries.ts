@@ -54,6 +54,8 @@ export const REFUSAL_ENTRIES = taggedSchemas("kind", { atMs })({
     bytes: id,
     /** Whether the answer came from the command's cache. */
     isCached: z.boolean(),
+    /** Set if the user's mirror answered in place of the server. */
+    isMirrored: z.literal(true).exactOptional(),
   },
   /** A process on a machine, node or pod made a system call that would have changed the host. */
   "refused-call": {

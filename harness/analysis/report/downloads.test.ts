@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { healthyLedger, withEntries } from "../../../fixtures/builders/ledgers/build.ts";
 import type { EntryOf } from "../../ledger/index.ts";
 import { judge } from "../judge/index.ts";
+import { describeMirrorGap } from "./downloads.ts";
 import { renderPage } from "./html/page.ts";
 import { runReport } from "./run-report.ts";
 
@@ -33,4 +34,14 @@ test("lists a download in the report once, however many machines have made it", 
   const ledger = withEntries(healthy, [download("a", 0, true), download("a", 1, true)]);
 
   expect(renderPage(ledger, judge(ledger)).match(/GET https:\/\/files\.example\.test\/a/g)).toHaveLength(1);
+});
+
+test("names the mirror only if it lacked the run's last download", () => {
+  const missing = { ...download("a", injectedAtMs, false), status: 404 };
+  const missingAtMirror = { ...missing, isMirrored: true } as const;
+  const later = download("b", injectedAtMs + 1, false);
+
+  expect(describeMirrorGap(withEntries(healthy, [missingAtMirror]))).toContain(`does not have ${missing.url}`);
+  expect(describeMirrorGap(withEntries(healthy, [missing]))).toBeNull();
+  expect(describeMirrorGap(withEntries(healthy, [missingAtMirror, later]))).toBeNull();
 });

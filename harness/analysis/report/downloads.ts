@@ -43,3 +43,11 @@ export function describeRecoveryDownloads(ledger: Ledger, timeline: Timeline): r
 function sizeOf(downloads: readonly Download[]): string {
   return formatBytes(downloads.reduce((sum, { bytes }) => sum + bytes, 0));
 }
+
+/** Points to the user's mirror if the run's last download was a file that the mirror lacks. The real server may have it. */
+export function describeMirrorGap(ledger: Ledger): string | null {
+  const last = entriesOf(ledger, "download").at(-1);
+  if (last?.isMirrored !== true || last.status !== 404) return null;
+
+  return `The mirror in DRILLBOOK_DOWNLOAD_MIRROR does not have ${last.url}. If the real server has that file, add it to the mirror.`;
+}

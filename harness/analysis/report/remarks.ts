@@ -5,6 +5,7 @@ import { figuresOf, type DrillResult } from "../judge/index.ts";
 import { CHECKS_NEEDING_PODS, entriesOf, hasSucceeded, type ControlKind, type Ledger } from "../../ledger/index.ts";
 import { lastChangeOf, recoveredAtMsOf } from "../measure/index.ts";
 import { gapNote } from "./changes.ts";
+import { describeMirrorGap } from "./downloads.ts";
 import { toSentence } from "./format.ts";
 import { describeWaitEnd } from "./wait-end.ts";
 
@@ -18,6 +19,7 @@ export function remarksOf(ledger: Ledger, result: DrillResult): readonly string[
       describeWaitEnd(ledger, result) ??
       timeoutNote(ledger, result),
     gapNote(result),
+    result.outcome === "passed" ? null : describeMirrorGap(ledger),
   ];
   return remarks.filter((remark) => remark !== null);
 }

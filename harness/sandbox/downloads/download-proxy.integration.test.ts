@@ -149,7 +149,7 @@ test("records a denial as its own doing only if it has dropped credentials", asy
   const { download, entries } = await setUp();
 
   expect(await download(`${FILE}?status=404`)).toMatchObject({ statusCode: 404 });
-  expect(entries).toMatchObject([{ kind: "download", status: 404 }]);
+  expect(entries).toMatchObject([{ kind: "download", status: 404, isMirrored: true }]);
 
   await download(`${FILE}?status=404`, { headers: { "private-token": "a" } });
   expect(entries[1]).toMatchObject({ download: { reason: "credentials", detail: "HTTP 404" } });

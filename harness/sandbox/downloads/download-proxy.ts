@@ -6,6 +6,7 @@ import { unescape } from "node:querystring";
 import { pipeline } from "node:stream/promises";
 import {
   CACHED_HEADER,
+  MIRRORED_HEADER,
   DOWNLOAD_AUTHORITY_NAME,
   privateFolder,
   REFUSAL_HEADER,
@@ -14,7 +15,7 @@ import {
   type DownloadAccess,
   type DownloadRules,
 } from "../machine/index.ts";
-import { secureContextOf, type ToolHost } from "../programs/index.ts";
+import { mirroredUrl, secureContextOf, type ToolHost } from "../programs/index.ts";
 import { makeAuthority, type Authority } from "../store/index.ts";
 import { DownloadCache } from "./cache.ts";
 import { requireAllowedUrl } from "./destinations.ts";
@@ -95,7 +96,10 @@ async function serve(request: IncomingMessage, response: ServerResponse, endpoin
     const download = checkedRequestOf(request, new URL(searchParams.get("url") ?? ""), endpoint.rules);
     const { body, headers, isCached, status } = await endpoint.cache.get(download, endpoint);
 
-    response.writeHead(status, { ...headers, ...(isCached && { [CACHED_HEADER]: "true" }) }).flushHeaders();
+    const isMirrored = mirroredUrl(download.url.href, endpoint.environment) !== download.url.href;
+    const origin = { ...(isCached && { [CACHED_HEADER]: "true" }), ...(isMirrored && { [MIRRORED_HEADER]: "true" }) };
+
+    response.writeHead(status, { ...headers, ...origin }).flushHeaders();
     await pipeline(body.read(), response);
   } catch (error) {
     if (!(error instanceof RefusalError)) throw error;

@@ -32,6 +32,8 @@ export interface DownloadRefusal {
 export const REFUSAL_HEADER = "x-drillbook-refusal";
 /** Marks an answer that was complete in the cache before it was requested. */
 export const CACHED_HEADER = "x-drillbook-cached";
+/** Set on an answer that came from the user's mirror. */
+export const MIRRORED_HEADER = "x-drillbook-mirrored";
 
 /** Returns a short path to a socket, valid until it is disposed. The kernel refuses a socket's path of over 107 bytes. */
 export function shortPathTo(socket: string): Disposable & { readonly path: string } {

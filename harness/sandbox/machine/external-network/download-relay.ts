@@ -6,7 +6,7 @@ import { createSecureContext, TLSSocket, type SecureContext } from "node:tls";
 import type { Clock } from "../../../core/index.ts";
 import type { Recorder } from "../../../ledger/index.ts";
 import type { RecordBlocked } from "./blocked-requests.ts";
-import { CACHED_HEADER, REFUSAL_HEADER, type DownloadRefusal } from "./download-access.ts";
+import { CACHED_HEADER, MIRRORED_HEADER, REFUSAL_HEADER, type DownloadRefusal } from "./download-access.ts";
 
 /** A program that gives up after this long without a byte has waited for the network, and has not just lost interest. */
 const STALL_MS = 5000;
@@ -64,7 +64,13 @@ export async function relayDownload(
     return;
   }
 
-  const { [CACHED_HEADER]: cached, [REFUSAL_HEADER]: refusal, "transfer-encoding": _own, ...passed } = answer.headers;
+  const {
+    [CACHED_HEADER]: cached,
+    [MIRRORED_HEADER]: mirrored,
+    [REFUSAL_HEADER]: refusal,
+    "transfer-encoding": _own,
+    ...passed
+  } = answer.headers;
   if (typeof refusal === "string") {
     refuse(response, JSON.parse(decodeURIComponent(refusal)) as DownloadRefusal, options);
     return;
@@ -84,7 +90,8 @@ export async function relayDownload(
   }
 
   const method = request.method === "HEAD" ? "HEAD" : "GET";
-  const transfer = { method, url: url.origin + url.pathname, status, bytes, isCached: cached !== undefined } as const;
+  const origin = { isCached: cached !== undefined, ...(mirrored !== undefined && ({ isMirrored: true } as const)) };
+  const transfer = { method, url: url.origin + url.pathname, status, bytes, ...origin } as const;
   options.recorder.record({ kind: "download", atMs: clock.nowMs(), startMs, ...transfer });
   response.end();
 }
