@@ -102,10 +102,12 @@ export const CONSISTENCY_CHECKS = {
         }
       }
 
-      if (differences.length > 0) return proven("Members hold different data.", differences);
       if (spec.steadyState.voters === 1) {
-        return skipped("The cluster has only one member, so there is nothing to compare.");
+        return differences.length > 0
+          ? proven("The member does not return the final test write as it was acknowledged.", differences)
+          : skipped("The cluster has only one member, so there is nothing to compare.");
       }
+      if (differences.length > 0) return proven("Members hold different data.", differences);
       if (uncertainties.length > 0 || nodes.length < 2) {
         return inconclusive(
           "It is not known whether all members have the same data.",

@@ -9,6 +9,7 @@ import {
   withReadBackKeys,
   without,
   withoutReadBackKeys,
+  withSpec,
 } from "../../../../fixtures/builders/ledgers/build.ts";
 import { withStoredKeys, omitKey, withValue, type KeysTransform } from "../../../../fixtures/builders/ledgers/edit.ts";
 import { registerPlantedBugTests, type PlantedBugCase } from "../../../../fixtures/builders/ledgers/planted.ts";
@@ -326,4 +327,15 @@ test("fails only members-agree when just one member applied an unanswered write"
     "failed",
     judge(healthy).measurements.recoveryTimeMs,
   ]);
+});
+
+test("speaks of no disagreement if a cluster's only member lacks the marker", () => {
+  const steadyState = { ...healthy.header.spec.steadyState, voters: 1 };
+
+  const { findings } = judge(withSpec(lackingMarker(healthy), { steadyState }));
+
+  expect(findings.find(({ checkId }) => checkId === "members-agree")).toMatchObject({
+    outcome: "failed",
+    summary: expect.stringContaining("The member does not return the final test write"),
+  });
 });
