@@ -149,3 +149,21 @@ test.for(["SIGINT", "SIGKILL"] as const)(
     await expect.poll(command.listCopies).toEqual([]);
   },
 );
+
+test("starts a script on the next member while the first one waits for a quorum", OPTIONS, async (context) => {
+  const files = installedSiteFiles({ names: ["kv-1", "kv-2"] });
+  const cluster = "kv-1=http://192.0.2.21:2380,kv-2=http://192.0.2.22:2380";
+  const setArguments = `set -- "$(hostname)" "192.0.2.2$(hostname | tail -c 2)" ${cluster}`;
+  const site = {
+    "site/site.yaml": String(files["site/site.yaml"]).replace("install.sh", "member.sh, on: each member"),
+    "site/member.sh": String(files["site/member.sh"])
+      .replace("pipefail", () => `pipefail\n${setArguments}`)
+      .replace(" --no-block", ""),
+  };
+  const start = ["ssh kv-1 systemctl start --no-block etcd", "ssh kv-2 systemctl start etcd"];
+
+  await using command = await startDrills(context, site, { start });
+  await command.ended;
+
+  expect(command.out() + command.err()).toMatch(/^PASSED {2}start: /m);
+});

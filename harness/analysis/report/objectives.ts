@@ -166,8 +166,10 @@ function describeOwnBackup(result: DrillResult): string {
   const dataCheck = figuresOf(result).application === undefined ? "acknowledged-writes-kept" : "application-data-kept";
   const isRestored = result.findings.some(({ checkId, outcome }) => checkId === dataCheck && outcome === "passed");
 
+  const isOtherDataLost = result.findings.some((finding) => isAboutLostData(finding) && finding.outcome === "failed");
+
   const limit = "the backup schedule was not tested";
-  return isRestored ? `every write in the backup was restored, but ${limit}` : limit;
+  return isRestored && !isOtherDataLost ? `every write in the backup was restored, but ${limit}` : limit;
 }
 
 /** The RPO covers only the clients' writes, and not the data from before the drill or Kubernetes' objects. */

@@ -16,6 +16,8 @@ import { withProposedCwd } from "./working-directory.ts";
 const DEFAULT_IMAGE = "debian:13";
 const HOSTS_EXAMPLE = "kv-1=192.0.2.21,kv-2=192.0.2.22,kv-3=192.0.2.23";
 const NO_INVENTORY = "none";
+const WHERE_SCRIPT_RUNS =
+  "It runs once, on the workstation. If you run it on each server, add `on: each member` to `install` in site.yaml.";
 
 /** The flags of `init` that describe an installer. */
 export interface InstallFlags {
@@ -57,6 +59,7 @@ export async function writeInstallSite(folder: string, context: Context): Promis
 
   interview.say(
     `Machines: ${listOf(hosts.map(({ name }) => name))}, on which ${installer.file} installs etcd.`,
+    ...(installer.form === "script" ? [WHERE_SCRIPT_RUNS] : []),
     `If it needs tags, variables or downloads, add them to ${file} (${docsPath("reference/site.md")}).`,
   );
 }

@@ -16,6 +16,7 @@ import type { MachinePath } from "../fault/index.ts";
 import type { BackupFile, EntryOf } from "../../ledger/index.ts";
 import type { Disk } from "../../sandbox/machine/index.ts";
 import { machinesOf } from "../observe/context.ts";
+import { isInIgnoredFolder } from "../observe/files/ignored-paths.ts";
 import { initialMembersOf } from "../../sandbox/store/index.ts";
 import { listFiles, type ListedFile } from "./list-files.ts";
 import type { PhaseContext } from "./stage.ts";
@@ -131,7 +132,9 @@ function readHead(disk: Disk, { path, sizeBytes }: ListedFile): WrittenFile {
 
 function listWrittenFiles(written: readonly WrittenPath[], node: string, disk: Disk): readonly ListedFile[] {
   const listed = written.filter((place) => place.node === node).flatMap(({ path }) => listFiles(disk, path));
-  const fileByPath = new Map(listed.map((file) => [file.path, file]));
+  // A new folder may hold a program's cache, as ~/.kube does.
+  const observed = listed.filter(({ path }) => !isInIgnoredFolder(path));
+  const fileByPath = new Map(observed.map((file) => [file.path, file]));
   return [...fileByPath.values()];
 }
 

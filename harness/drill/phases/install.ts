@@ -15,6 +15,7 @@ import { captureInstallation, startBlankMachines, type BlankMachines } from "../
 import type { BaseImage, Substrate } from "../../sandbox/machine/index.ts";
 import type { Site } from "../../sandbox/site/index.ts";
 import type { Drill } from "./drill.ts";
+import { watchInstallerStarts } from "./install-quorum.ts";
 import { InstallRecord } from "./install-record.ts";
 import { enterPhase } from "./stage.ts";
 
@@ -97,7 +98,7 @@ export async function installSite(
 
       const siteVariables = Object.keys(site.variables);
       const installerOptions = { ...options, cluster: machines, recorder: record, outputFolder, siteVariables };
-      const isSuccess = await runInstaller(code, installerOptions);
+      const isSuccess = await runInstaller(code, { ...installerOptions, quorum: watchInstallerStarts(machines) });
 
       const failure = record.findFailure(isSuccess);
       if (failure !== undefined) return resultWith(failure);

@@ -208,8 +208,8 @@ const WORDINGS = {
   // The backup.
   "two-backups": about(
     "mistake",
-    () => 'The backup is defined twice: by "backup" in drill.ts, and by "before" in the plan.',
-    "Remove one of them.",
+    () => 'Either "backup" in drill.ts or "before" in the plan can run before the fault, but not both.',
+    'Remove one of them. An entry that only looks something up, such as the backup\'s name, can move to the start of "steps".',
   ),
   "unmarked-backup": about("mistake", () => "Which entry takes the backup?", 'Add "backup: true" to it.'),
   "no-backup": about(

@@ -186,7 +186,7 @@ test.for<[string, readonly ProgressEntry[], string]>([
 test.for([
   ["lines", false, 70_000, "0 of 1 members accept writes · about 40 s left"],
   ["notes", true, 25_000, "1 of 1 members accept writes · 5 s longer than usual"],
-  ["live", false, undefined, "0 of 1 members accept writes · 30 s so far"],
+  ["live", false, undefined, "0 of 1 members accept writes · 30 s since the start"],
 ] as const)(
   "shows the step, the members and the time in the status (%s)",
   async ([mode, ok, usualDurationMs, status]) => {

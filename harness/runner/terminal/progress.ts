@@ -348,7 +348,7 @@ function describeRemaining(ms: number): string {
 }
 
 function describeTime(elapsedMs: number, usualMs: number | undefined): string {
-  if (usualMs === undefined) return `${Math.round(elapsedMs / 1000)} s so far`;
+  if (usualMs === undefined) return `${Math.round(elapsedMs / 1000)} s since the start`;
   if (elapsedMs < usualMs) return `about ${Math.ceil((usualMs - elapsedMs) / 1000)} s left`;
   return `${Math.ceil((elapsedMs - usualMs) / 1000)} s longer than usual`;
 }

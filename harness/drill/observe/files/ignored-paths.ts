@@ -1,4 +1,5 @@
 /** Which of a machine's paths the change log observes. */
+import { posix } from "node:path";
 
 /** The roots of the scan. /dev and the host's /usr are not observed, except for the directories listed here. */
 export const ROOT_FOLDERS = ["/", "/usr/local", "/dev/shm"];
@@ -38,6 +39,11 @@ const IGNORED_PATHS = [
 
 export function isIgnored(path: string): boolean {
   return IGNORED_PATHS.some((pattern) => pattern.test(path));
+}
+
+/** Whether the path or a directory above it is ignored. */
+export function isInIgnoredFolder(path: string): boolean {
+  return isIgnored(path) || (path !== "/" && isInIgnoredFolder(posix.dirname(path)));
 }
 
 /** The host lends a machine its programs' libraries in this way. @param mounts see `Disk.mounts`. */

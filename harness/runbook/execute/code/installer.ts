@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { RunContext } from "../../../core/index.ts";
 import type { Recorder } from "../../../ledger/index.ts";
-import type { StepListener, Target } from "../execute-options.ts";
+import type { QuorumObserver, StepListener, Target } from "../execute-options.ts";
 import { executeRunbook } from "../execute.ts";
 import { openRunbook } from "./open.ts";
 import type { BoundCode } from "./runner.ts";
@@ -16,6 +16,8 @@ export interface InstallerOptions extends StepListener, Pick<Target, "cluster"> 
   readonly outputFolder: string;
   /** The names of the variables that the site gives to all shells. */
   readonly siteVariables: readonly string[];
+  /** Lets a script begin on the next machine while its first member waits for the others. */
+  readonly quorum: QuorumObserver;
 }
 
 /**
@@ -24,7 +26,7 @@ export interface InstallerOptions extends StepListener, Pick<Target, "cluster"> 
  * @throws the run's abort reason.
  */
 export async function runInstaller(code: BoundCode, options: InstallerOptions): Promise<boolean> {
-  const { cluster, onStepStart, outputFolder, recorder, siteVariables } = options;
+  const { cluster, onStepStart, outputFolder, quorum, recorder, siteVariables } = options;
   const folder = join(outputFolder, "output");
   const run = { ...options.run, evidenceDir: folder, workDir: folder };
 
@@ -32,5 +34,5 @@ export async function runInstaller(code: BoundCode, options: InstallerOptions): 
   const unopened = { file, text, sha256: "", steps: [], unset: [], code: [code], siteVariables, onStepStart };
   await using runbook = await openRunbook(unopened, { run });
 
-  return await executeRunbook({ runbook, part, cluster, bindings: [], variant: null, recorder, run });
+  return await executeRunbook({ runbook, part, cluster, bindings: [], variant: null, quorum, recorder, run });
 }
