@@ -86,7 +86,10 @@ function strictFilterOf({ path, root, trackedFiles }: Code): ((path: string) => 
 
 /** The command that lays a copy in `tempFolder` over a folder. */
 export function moveFilesCommand(tempFolder: string, folder: string): string {
-  return `mkdir -p ${shellQuote(folder)}; cp -al --remove-destination ${tempFolder}/files/. ${shellQuote(folder)}`;
+  const copy = `cp -a --remove-destination ${tempFolder}/files/. ${shellQuote(folder)}`;
+
+  // Hard links are quicker, but can't reach another file system, such as an image's /usr.
+  return `mkdir -p ${shellQuote(folder)}; ${copy} --link 2>/dev/null || ${copy}`;
 }
 
 /** Puts in the values of the drill's variables. */
