@@ -137,14 +137,13 @@ async function runPlaybook(code: BoundCode, options: CodeRunOptions): Promise<En
   const networkFacts = await readFile(NETWORK_FACTS, "utf8");
   using _network = await configureNetwork(options, () => networkFacts);
 
-  const placement = await placeCode(code, machine, tempFolder, options.run);
+  await placeCode(code, machine, tempFolder, options.run);
   await options.changeLog?.skip();
 
   const steps = new PlaybookSteps(code, options);
   const chunks: { readonly bytes: Uint8Array; readonly stream: Stream }[] = [];
   const program = {
     machine,
-    placement,
     tempFolder,
     command: ansible.map(shellQuote).join(" "),
     onTrace: (text: string) => steps.onTrace(text),

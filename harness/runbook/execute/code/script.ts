@@ -19,7 +19,6 @@ import {
   pathOnMachine,
   placeCode,
   runInTerminal,
-  type Placement,
   type TerminalProgram,
 } from "./terminal.ts";
 
@@ -28,7 +27,6 @@ export const openScript: OpenRunner = async (code) => async (options) => runScri
 /** A machine on which the script is to run. */
 interface Turn extends ScriptMachine {
   readonly tempFolder: string;
-  readonly placement: Placement;
 }
 
 /**
@@ -76,7 +74,8 @@ async function prepareTurns(code: BoundCode, options: CodeRunOptions): Promise<r
   const turns = await Promise.all(
     distinct.map(async (target) => {
       const tempFolder = newTempFolder();
-      return { ...target, tempFolder, placement: await placeCode(code, target.machine, tempFolder, options.run) };
+      await placeCode(code, target.machine, tempFolder, options.run);
+      return { ...target, tempFolder };
     }),
   );
 
@@ -91,7 +90,7 @@ async function runOnMachine(
   options: CodeRunOptions,
   cancellation: AbortSignal,
 ): Promise<Ending | undefined> {
-  const { machine, placement, tempFolder } = turn;
+  const { machine, tempFolder } = turn;
   const tracerFile = `${tempFolder}/trace`;
   const wait = waitAtGate(tempFolder);
   await machine.disk.write(tracerFile, bashTracer(code, wait));
@@ -100,7 +99,6 @@ async function runOnMachine(
   using steps = new ScriptSteps(code, options.log, turn);
   const program: TerminalProgram = {
     machine,
-    placement,
     tempFolder,
     command,
     onTrace: (text) => steps.onTrace(parseTrace(text)),

@@ -101,36 +101,25 @@ export function expand(
   return text.replaceAll(/\$(\w+)/g, (match, name: string) => variables[name] ?? environment[name] ?? match);
 }
 
-/** How the copy of the code's folder to a machine has ended. */
-export interface Placement {
-  readonly result: BlockResult;
-  readonly output: Uint8Array;
-}
-
-/** Gives the machine the files of the code's folder that it does not have yet. Tell the change log to skip them. */
+/**
+ * Gives the machine the files of the code's folder that it does not have yet. Tell the change log to skip them.
+ * @throws DrillError `environment`, because a failed copy says nothing about the code.
+ */
 export async function placeCode(
   code: BoundCode,
   machine: MachineDriver,
   tempFolder: string,
   run: RunContext,
-): Promise<Placement> {
+): Promise<void> {
   const isNew = (path: string): boolean => registerCopy(machine, path, destinationOf(code, path));
   await machine.disk.makeFolder(`${tempFolder}/files`);
   await copyFolder(code, machine, `${tempFolder}/files`, run, isNew);
 
-  const chunks: Uint8Array[] = [];
-  await using session = await machine.openSession({});
-  const result = await session.run(moveFilesCommand(tempFolder, folderOf(code)), {
-    timeoutMs: code.timeoutMs,
-    signal: run.signal,
-    output: (chunk) => void chunks.push(chunk),
-  });
-  return { result, output: Buffer.concat(chunks) };
+  await runOn(machine, moveFilesCommand(tempFolder, folderOf(code)), { timeoutMs: code.timeoutMs, signal: run.signal });
 }
 
 export interface TerminalProgram {
   readonly machine: MachineDriver;
-  readonly placement: Placement;
   readonly tempFolder: string;
   /** The command line, in the shell's syntax. */
   readonly command: string;
@@ -150,13 +139,8 @@ export async function runInTerminal(
   program: TerminalProgram,
   options: CodeRunOptions,
 ): Promise<BlockResult> {
-  const { machine, placement, tempFolder } = program;
+  const { machine, tempFolder } = program;
   const { log, run } = options;
-
-  if (placement.result.exitCode !== 0) {
-    program.onOutput(placement.output, "stderr");
-    return placement.result;
-  }
 
   await using keyboard = await machine.disk.makePipe(`${tempFolder}/keyboard`);
   using prompts = new ScriptPrompts(code, log, (text) => void keyboard.write(text));
