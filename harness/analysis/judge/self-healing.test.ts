@@ -134,7 +134,9 @@ test("does not credit a runbook that only writes a note while a timer starts the
 test("credits the runbook with a start by a service that a step has started", async () => {
   const recorded = await readRecording("started-by-site-service");
   const wait = entriesOf(recorded, "step").find(({ part }) => part === "recovery") ?? expect.unreachable();
-  const start = entriesOf(recorded, "process").find(({ node, process }) => node === wait.node && process === "watchdog");
+  const start = entriesOf(recorded, "process").find(
+    ({ node, process }) => node === wait.node && process === "watchdog",
+  );
   const atMs = (wait.startMs ?? 0) + 1;
   const startByStep = { ...(start ?? expect.unreachable()), actor: "runbook", atMs, startedAtMs: atMs } as const;
 
