@@ -73,7 +73,7 @@ test("corrects two mistakes of a runbook on one cluster", async () => {
 
   const steps = entriesOf(await readLedger(runFile("ledger.ndjson")), "step");
   expect(steps.filter(({ command }) => command === "systemctl stop etcd")).toHaveLength(1);
-  expect(await outputOf("history")).toContain("There are no runs");
+  expect(await outputOf("history")).toMatch(/restore +no result +never +not counted[^]*had a person's help/);
   expectNothingLeft();
 });
 
