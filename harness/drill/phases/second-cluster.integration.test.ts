@@ -72,7 +72,7 @@ test("reports a side effect on the second cluster when the runbook recovers the 
   });
   expect(nodesOf(driven)).toEqual(["b1", "b2", "b3"]);
   const finding = driven.result.findings.find(({ checkId }) => checkId === "second-cluster-unharmed");
-  expect(finding?.summary).toMatch(/^events was affected: \d+ of \d+ acknowledged writes/);
+  expect(finding?.summary).toMatch(/^the cluster events was affected: \d+ of \d+ acknowledged writes/);
   expect(finding?.summary).toContain("acknowledged writes are lost but should");
   expect(finding?.details).toContain("the runbook started or stopped its processes 6 times");
 });

@@ -56,7 +56,7 @@ const isProbe = (entry: PerClusterEntry): boolean => entry.kind === "service-pro
 test("passes for an untouched second cluster, and reports its measurements", () => {
   expect(judgeSecondCluster(baseline)).toMatchObject({ outcome: "passed" });
   expect(judgeSecondCluster(baseline).summary).toMatch(
-    /^events was not affected: all \d+ acknowledged writes are present, /,
+    /^The cluster events was not affected: all \d+ acknowledged writes are present, /,
   );
   expect(judgeSecondCluster(baseline).summary).toMatch(/are present, .* more than \d+ ms\./);
   expect(judge(baseline).outcome).toBe("passed");
@@ -91,7 +91,7 @@ test.each<readonly [string, Ledger, string]>([
 ])("fails when %s", (_title, ledger, expectedText) => {
   const { details, outcome, summary } = judgeSecondCluster(ledger);
   expect(outcome).toBe("failed");
-  expect(summary).toMatch(/^events was affected: /);
+  expect(summary).toMatch(/^the cluster events was affected: /);
   expect([summary, ...details].join("\n")).toContain(expectedText);
 });
 

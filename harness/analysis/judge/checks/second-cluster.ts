@@ -34,7 +34,7 @@ export const SECOND_CLUSTER_CHECKS = {
 
       const precondition = apply({ id: "steady-before-fault" }, clusterEvidence);
       if (precondition.outcome !== "passed") {
-        return { ...precondition, summary: `${spec.cluster}: ${precondition.summary}` };
+        return { ...precondition, summary: `the cluster ${spec.cluster}: ${precondition.summary}` };
       }
 
       const idChanges = identityChanges(clusterEvidence);
@@ -53,7 +53,7 @@ export const SECOND_CLUSTER_CHECKS = {
       const overallOutcome = worstOutcome(results.map(({ outcome }) => (outcome === "skipped" ? "passed" : outcome)));
       if (overallOutcome === "passed") {
         return passed(
-          `${spec.cluster} was not affected: all ${clusterEvidence.audit.totals.acknowledged} acknowledged writes are present, its ID and members are unchanged, and writes never paused for more than ${outageText}.`,
+          `The cluster ${spec.cluster} was not affected: all ${clusterEvidence.audit.totals.acknowledged} acknowledged writes are present, its ID and members are unchanged, and writes never paused for more than ${outageText}.`,
         );
       }
 
@@ -72,11 +72,11 @@ export const SECOND_CLUSTER_CHECKS = {
         `writes paused for up to ${outageText}`,
         ...worstResults.flatMap((problem) => problem.details),
       ];
-      if (overallOutcome === "failed") return proven(`${spec.cluster} was affected: ${summary}`, details);
-      if (overallOutcome === "broken") return broken(`${spec.cluster}: ${summary}`, details);
+      if (overallOutcome === "failed") return proven(`the cluster ${spec.cluster} was affected: ${summary}`, details);
+      if (overallOutcome === "broken") return broken(`the cluster ${spec.cluster}: ${summary}`, details);
 
       // Copy the first result's fields, which say whether an overloaded host has excused it.
-      return { ...worstResults[0], ...inconclusive(`${spec.cluster}: ${summary}`, details) };
+      return { ...worstResults[0], ...inconclusive(`the cluster ${spec.cluster}: ${summary}`, details) };
     },
   },
 } satisfies Partial<Checks>;
