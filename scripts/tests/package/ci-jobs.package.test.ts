@@ -120,7 +120,7 @@ test("adds a failed GitLab run to the history branch", async (context) => {
   );
   if (exitCode !== 1 && isUndecided(all)) context.skip(all.slice(-1000));
   expect([exitCode, await records()], all).toEqual([1, before + 2]);
-  expect(all).toMatch(/^ {4}second .*\s+failing since/m);
+  expect(all).toMatch(/^second \(.*\n +failing since/m);
 });
 
 /** Returns a function that runs one container of a night on Kubernetes. */
