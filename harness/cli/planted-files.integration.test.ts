@@ -29,11 +29,14 @@ function plant(path: string, content: string, mode = 0o644): string {
   return file;
 }
 
-/** Each planted path with the times of its last read and its last change. */
+/**
+ * Each planted path with the times of its last read and its last change. A folder's last read is left out, because any
+ * program that searches the host's temporary folder sets it.
+ */
 function touched(): readonly unknown[] {
   return paths.map((path) => {
-    const { atimeMs, mtimeMs } = lstatSync(path);
-    return { path, atimeMs, mtimeMs };
+    const stats = lstatSync(path);
+    return { path, atimeMs: stats.isFile() ? stats.atimeMs : null, mtimeMs: stats.mtimeMs };
   });
 }
 
