@@ -11,7 +11,9 @@ const LAUNCHER = fileURLToPath(new URL("drillbook.js", import.meta.url));
 const NOBODY = 65_534;
 
 const scratch = mkdtempSync(join(tmpdir(), "drillbook-planted-"));
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+/** The commands never learn of this folder. If it is read, another program has searched the host. */
+const control = mkdtempSync(join(tmpdir(), "drillbook-control-"));
+afterAll(() => [scratch, control].forEach((folder) => rmSync(folder, { recursive: true, force: true })));
 
 const shared = join(scratch, "tmp");
 mkdirSync(shared);
@@ -29,20 +31,17 @@ function plant(path: string, content: string, mode = 0o644): string {
   return file;
 }
 
-/**
- * Each planted path with the times of its last read and its last change. A folder's last read is left out, because any
- * program that searches the host's temporary folder sets it.
- */
-function touched(): readonly unknown[] {
+/** Each planted path with the times of its last read and its last change. */
+function touched(): readonly { path: string; atimeMs: number; mtimeMs: number }[] {
   return paths.map((path) => {
-    const stats = lstatSync(path);
-    return { path, atimeMs: stats.isFile() ? stats.atimeMs : null, mtimeMs: stats.mtimeMs };
+    const { atimeMs, mtimeMs } = lstatSync(path);
+    return { path, atimeMs, mtimeMs };
   });
 }
 
 /** Linux notes a read only where the last one is older than the last change (mount(8), relatime), and never with noatime. */
 function forgetReads(): void {
-  for (const path of paths) utimesSync(path, new Date(0), new Date(1000));
+  for (const path of [...paths, control]) utimesSync(path, new Date(0), new Date(1000));
 }
 
 test("runs and reads no file that another user planted in the temporary folder", () => {
@@ -76,5 +75,10 @@ test("runs and reads no file that another user planted in the temporary folder",
     spawnSync(process.execPath, [LAUNCHER, ...args], { env: environment, cwd: scratch });
   }
   expect(existsSync(ran)).toBe(false);
-  expect(touched()).toEqual(before);
+
+  // Such a search lists the planted folders too, but reads no file.
+  const after = touched();
+  const wasHostSearched = lstatSync(control).atimeMs !== 0;
+  const isListedBySearch = (path: string): boolean => wasHostSearched && lstatSync(path).isDirectory();
+  expect(after.map((times) => (isListedBySearch(times.path) ? { ...times, atimeMs: 0 } : times))).toEqual(before);
 });
