@@ -6,7 +6,7 @@ import type { EvidenceGap, DataGap } from "./failure/gaps.ts";
 import type { Finding } from "./result/result.ts";
 
 export type CheckResult = Omit<Finding, "checkId"> & {
-  /** The kinds of missing data that made the check inconclusive, if known. */
+  /** The kinds of missing data that made the check inconclusive or made it fail, if known. */
   readonly gaps?: readonly EvidenceGap[];
   /** When a slow host could have caused this result. If it was slow then, the result is inconclusive for that reason. */
   readonly period?: Span;

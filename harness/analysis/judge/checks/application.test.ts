@@ -356,7 +356,7 @@ test("counts an application that takes no writes as a consequence of its expecte
   const refusesWrites = mapEntries(neverRestored, "application-write", (write) =>
     write.sentAtMs < AT.injecting ? write : { ...write, outcome: "unknown", error: "read-only" },
   );
-  const expected = expectedFailure([DATA], [], ["recovery-time-within-objective"]);
+  const expected = expectedFailure([DATA], [], []);
 
   expect(judge(withSpec(refusesWrites, { expected })).expected).toMatchObject({
     asExpected: true,

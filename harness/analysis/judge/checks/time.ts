@@ -83,7 +83,9 @@ function explainClosingSteps({ timeline }: Evidence, allowedMs: number): string 
 function judgeMiss(evidence: Evidence, missMs: number, summary: string): CheckResult {
   const period = spanOfRecovery(evidence);
   // If an overload excuses that the cluster stayed down, it also excuses the missed RTO.
-  if (evidence.recovery.recoveryTimeMs.censored) return failed(summary, [], excusableSpan(evidence, period));
+  if (evidence.recovery.recoveryTimeMs.censored) {
+    return { ...failed(summary, [], excusableSpan(evidence, period)), gaps: ["never-steady-again"] };
+  }
 
   const delayMs = possibleDelayMs(evidence);
   if (missMs > delayMs) return failed(summary);

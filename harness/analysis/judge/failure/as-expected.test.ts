@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { healthyLedger } from "../../../../fixtures/builders/ledgers/build.ts";
+import { AT, healthyLedger, withCheck } from "../../../../fixtures/builders/ledgers/build.ts";
 import { expectedFailure } from "../../../../fixtures/builders/ledgers/expected-failures.ts";
 import {
   mapEntries,
@@ -61,7 +61,7 @@ test("lists the checks that are not evaluated because of the expected failure", 
   expect(expectation.undecidedChecks).toEqual(["recovery-time-within-objective", "linearizable", "no-fatal-log-line"]);
 });
 
-test("accepts an unlisted RTO failure only if the drill expects the cluster to stay down", () => {
+test("accepts an unlisted RTO failure only if the expected failure prevents the recovery", () => {
   const objectives = { ...relapsed.header.spec.objectives, rtoMs: 1 };
   const downPastRto = withSpec(relapsed, { objectives });
   const slow = MUTANTS["recovery-time-within-objective"].plant(MUTANTS["no-alarm"].plant(healthyLedger()));
@@ -71,6 +71,36 @@ test("accepts an unlisted RTO failure only if the drill expects the cluster to s
     details: expect.arrayContaining(["recovery-time-within-objective failed as a consequence."]),
   });
   expect(judged(expecting(slow, "no-alarm")).expected.asExpected).toBe(false);
+});
+
+/** The API is back, but the check fails on each try until the wait ends. */
+function neverHolding(check: "new-pods-run" | "services-routed"): Ledger {
+  const attempt = { kind: "kubernetes-check", check, holds: false, problems: ["master-0 is stale"] } as const;
+  const tries = [AT.readBack - 1100, AT.readBack - 1].map((atMs) => ({ ...attempt, atMs, sentAtMs: atMs }));
+  return withEntries(withCheck(healthyLedger(), { id: check, withinMs: 1000 }), tries);
+}
+
+test.for([
+  { checkId: "new-pods-run", ledger: neverHolding("new-pods-run") },
+  { checkId: "services-routed", ledger: neverHolding("services-routed") },
+  { checkId: "application-answers", ledger: MUTANTS["application-answers"].plant(healthyLedger()) },
+] as const)("accepts an expected failure of $checkId, even if the wait outlasts the RTO", ({ checkId, ledger }) => {
+  const withinRto = expecting(ledger, checkId);
+  const pastRto = withSpec(withinRto, { objectives: { ...ledger.header.spec.objectives, rtoMs: 1 } });
+
+  expect(judged(withinRto).expected.asExpected).toBe(true);
+  expect(judged(pastRto).expected).toMatchObject({
+    asExpected: true,
+    details: expect.arrayContaining(["recovery-time-within-objective failed as a consequence."]),
+  });
+});
+
+test("rejects an unlisted RTO failure if the cluster came back too late, as well as without its data", () => {
+  const lost = expecting(MUTANTS["application-data-kept"].plant(healthyLedger()), "application-data-kept");
+  const late = withSpec(lost, { objectives: { ...lost.header.spec.objectives, rtoMs: 1 } });
+
+  expect(judged(lost).expected.asExpected).toBe(true);
+  expect(judged(late).expected.asExpected).toBe(false);
 });
 
 test("tolerates a check in mayAlsoFail, but still requires the expected failure", () => {

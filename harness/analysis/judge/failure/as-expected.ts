@@ -31,7 +31,7 @@ export function asExpected(expected: ExpectedSpec, run: CheckedRun): ExpectedRes
   const mayFail = (finding: Finding): boolean =>
     expectsFailure(finding) ||
     expected.mayAlsoFail.includes(finding.checkId) ||
-    isConsequence(finding, failures.filter(expectsFailure));
+    isConsequence(finding, gapsOf(finding), failures.filter(expectsFailure));
   const expectedFailures = failures.filter(mayFail);
   const isRunValid = reasons.length === 0;
 
@@ -109,10 +109,14 @@ export function asExpected(expected: ExpectedSpec, run: CheckedRun): ExpectedRes
 }
 
 /** Whether a failure follows from the expected failures in `causes`, so that the drill need not list it. */
-function isConsequence({ checkId, reason }: Finding, causes: readonly Finding[]): boolean {
-  // A cluster that stays down cannot meet its RTO. The check fails if the drill waited beyond the RTO, and is
-  // inconclusive otherwise. The length of that wait must not change the result.
-  if (checkId === "recovery-time-within-objective") return causes.some((cause) => cause.checkId === "converged");
+function isConsequence(
+  { checkId, reason }: Finding,
+  gaps: readonly EvidenceGap[],
+  causes: readonly Finding[],
+): boolean {
+  // If no recovery is seen, the RTO's check fails once the drill has waited beyond the RTO, and is inconclusive before
+  // that. The length of the wait must not change the result, so the same failures explain both.
+  if (checkId === "recovery-time-within-objective") return explainsAllGaps(causes, gaps);
 
   return reason === "stays-down" && causes.some((cause) => isAboutDeadService(cause) || isAboutLostData(cause));
 }
