@@ -15,7 +15,6 @@ export default defineCases(
       expected: {
         kind: "failed",
         findings: ["application-answers"],
-        mayAlsoFail: { "recovery-time-within-objective": "the recovery lasts until PostgreSQL accepts writes" },
         reason: "the restore keeps the cluster ID and resets the Raft term, so Patroni rejects every member as stale",
         docsHeading: "A restore with the old cluster token leaves PostgreSQL read-only",
         corrected: { runbook: "runbook.md" },

@@ -22,7 +22,6 @@ export default defineCases(
       expected: {
         kind: "failed",
         findings: ["application-data-kept"],
-        mayAlsoFail: { "recovery-time-within-objective": "the recovery lasts until the rows are back" },
         reason: "the volume is deleted with its claim, and an etcd snapshot does not contain the volume's files",
         docsHeading: "An etcd restore does not bring back the data on your volumes",
         corrected: { runbook: "with-etcd.md" },

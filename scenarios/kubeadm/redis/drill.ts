@@ -28,7 +28,6 @@ export default defineCases(
       expected: {
         kind: "failed",
         findings: ["application-data-kept"],
-        mayAlsoFail: { "recovery-time-within-objective": "the recovery lasts until the keys are back" },
         reason: "with appendonly on, Redis loads only its append-only file",
         docsHeading: "Redis ignores a restored snapshot",
         corrected: { runbook: "runbook.md", settings: {} },
