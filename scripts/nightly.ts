@@ -77,6 +77,7 @@ const SLOW_TESTS_IN_CI = [
   "harness/drill/fault/arm-fault.slow.test.ts",
   "harness/drill/fault/catalogue/machines/fill-disk.slow.test.ts",
   "harness/drill/observe/data/generated-data.slow.test.ts",
+  "harness/drill/observe/machines/left-running.slow.test.ts",
   "harness/drill/observe/machines/probes.slow.test.ts",
   "harness/drill/phases/missing-dependencies.slow.test.ts",
   "harness/runbook/execute/hard-steps.slow.test.ts",

@@ -62,6 +62,7 @@ export { podNode } from "./kind/pod-node.ts";
 export { watchPodProcesses, type PodProcesses } from "./kind/pod-processes.ts";
 export {
   configFileOf,
+  hostCommandOf,
   pathOnDisk,
   startTimeOf,
   type ProcessStart,

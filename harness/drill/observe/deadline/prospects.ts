@@ -49,6 +49,7 @@ export class ProspectsWatch implements Disposable {
   /** Each as `NODE: UNIT`. */
   readonly #timersBeforeFault = new Set<string>();
   #faultAtMs = Infinity;
+  #runbookEndMs = Infinity;
   #lastPoll: Promise<unknown> = Promise.resolve();
 
   constructor(ctx: Context) {
@@ -116,6 +117,7 @@ export class ProspectsWatch implements Disposable {
 
   #observe(entry: LedgerEntry): void {
     if (entry.kind === "phase" && entry.phase === "fault") this.#faultAtMs = entry.atMs;
+    if (entry.kind === "phase" && entry.phase === "convergence") this.#runbookEndMs = entry.atMs;
     if (entry.kind === "workstation-units") this.#servicesBeforeFault.set("workstation", entry.activeServices);
 
     if (entry.kind === "machine-state" && entry.when === "before") {
@@ -138,7 +140,7 @@ export class ProspectsWatch implements Disposable {
 
   /** The background jobs of the recovery's steps. */
   #listLeftRunning(): readonly string[] {
-    return listShellProcesses(this.#ctx)
+    return listShellProcesses(this.#ctx, this.#runbookEndMs)
       .filter(({ pid }) => runTimeOf(this.#ctx.run.clock, startTimeOf(pid)) >= this.#faultAtMs)
       .map(({ command, node }) => `${node}: ${command}`);
   }

@@ -75,6 +75,10 @@ export function childrenOf(pid: number): readonly number[] {
   return processIds().filter((child) => statusOf(child)?.parentPid === pid && identityOf(child) !== null);
 }
 
+export function parentOf(pid: number): number | undefined {
+  return statusOf(pid)?.parentPid;
+}
+
 export function processGroupOf(pid: number): number | null {
   return statusOf(pid)?.processGroup ?? null;
 }

@@ -5,7 +5,7 @@ import { posix } from "node:path";
 import { tryOr } from "../../../core/index.ts";
 import { effectiveSettings } from "../../../ledger/index.ts";
 import type { Disk } from "../disk/disk.ts";
-import { identityOf, readProc, readProcList } from "./labelled-processes.ts";
+import { identityOf, parentOf, readProc, readProcList } from "./labelled-processes.ts";
 
 export interface ProcessStart {
   readonly command: readonly string[];
@@ -51,6 +51,18 @@ export function startTimeOf(pid: number): number {
   // The monotonic clock is finer, but lags behind once the computer has been suspended.
   const uptimeMs = Math.max(uptime() * 1000, Number(process.hrtime.bigint()) / 1e6);
   return Date.now() - uptimeMs + startedAfterBootMs;
+}
+
+/**
+ * The process on the host, such as nsenter, that has entered a machine to run the command of which `pid` is a part.
+ * Undefined if `pid` has outlived its command, or came over ssh: it then descends from the machine's init.
+ */
+export function hostCommandOf(pid: number): number | undefined {
+  const parent = parentOf(pid);
+  const pidInEachNamespace = numbersIn(readProc(pid, "status"), "NSpid");
+  if (parent === undefined || pidInEachNamespace.at(-1) === 1) return undefined;
+
+  return pidInEachNamespace.length === 1 ? pid : hostCommandOf(parent);
 }
 
 function numbersIn(status: string, field: string): number[] {
