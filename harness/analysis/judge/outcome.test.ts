@@ -179,6 +179,28 @@ test("fails a cluster with too few members on an overloaded host", () => {
   expect(findingOf(overloaded(ledger), "converged").outcome).toBe("failed");
 });
 
+test.for([
+  ["until the end", Infinity, "failed"],
+  ["only until the runbook starts", AT.runbookStarted, "inconclusive"],
+] as const)("judges members that hold different data %s on a slow host", ([, untilMs, outcome]) => {
+  const down = withFailedProbes(healthyLedger(), "n3", AT.injecting, Infinity);
+  const diverged = mapEntries(withSpec(down, { objectives: { rtoMs: 5000, rpoMs: 0 } }), "cluster-probe", (probe) => {
+    if (probe.atMs < AT.injecting || probe.atMs > untilMs) return probe;
+
+    const statuses = probe.statuses.map((status) => ({
+      ...status,
+      stateHash: { revision: "7", compactRevision: "-1", hash: status.node },
+    }));
+    return { ...probe, statuses };
+  });
+  const afterPoorWarmUp = withFailedProbes(diverged, "n2", AT.workload + 500, AT.workload + 2500);
+
+  for (const ledger of [overloaded(diverged), afterPoorWarmUp]) {
+    expect(findingOf(ledger, "converged").outcome).toBe(outcome);
+    expect(findingOf(ledger, "recovery-time-within-objective").outcome).toBe(outcome);
+  }
+});
+
 test("fails a step whose command is not found on an overloaded host", () => {
   const ledger = mapEntries(healthyLedger(), "step", (step) => ({ ...step, exitCode: 127 }));
   expect(findingOf(overloaded(ledger), "every-step-ran").outcome).toBe("failed");

@@ -2,7 +2,7 @@
 import { formatMs, plural } from "../../../core/index.ts";
 import { listHosts, type PromisedService } from "../../../ledger/index.ts";
 import { nodesWithNewCa, type ProblemsAtEnd, type Span } from "../../measure/index.ts";
-import { excusableSpan, spanAfterFault } from "../excuses/noise.ts";
+import { excusableSpan, excusableSpanOfWait, spanAfterFault } from "../excuses/noise.ts";
 import {
   ALL_RUN_KINDS,
   failed,
@@ -269,7 +269,7 @@ function judgeUnsteadyEnd(evidence: Evidence, { late, nodesWithoutWrites, ongoin
   const wait = spanAfterFault(evidence);
   const problem = ongoingProblem ?? `the cluster had not yet been healthy for ${hold}`;
   const cutShort = cutShortResult(evidence, { atMs: wait.untilMs, problem, details });
-  return cutShort ?? failed(summary, details, excusableSpan(evidence, wait));
+  return cutShort ?? failed(summary, details, excusableSpanOfWait(evidence, wait));
 }
 
 function describeOutage(nodesWithoutWrites: readonly string[], { ledger, nodes }: Evidence): string | undefined {

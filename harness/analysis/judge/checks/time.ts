@@ -10,7 +10,7 @@ import {
   MAX_LAG_MS,
   possibleDelayMs,
   spanOfRecovery,
-  excusableSpan,
+  excusableSpanOfWait,
 } from "../excuses/noise.ts";
 import { timeAfterFaultMs } from "../result/figures.ts";
 import { omittedWaitsOf, totalOmittedMs } from "../result/omitted-waits.ts";
@@ -84,7 +84,7 @@ function judgeMiss(evidence: Evidence, missMs: number, summary: string): CheckRe
   const period = spanOfRecovery(evidence);
   // If an overload excuses that the cluster stayed down, it also excuses the missed RTO.
   if (evidence.recovery.recoveryTimeMs.censored) {
-    return { ...failed(summary, [], excusableSpan(evidence, period)), gaps: ["never-steady-again"] };
+    return { ...failed(summary, [], excusableSpanOfWait(evidence, period)), gaps: ["never-steady-again"] };
   }
 
   const delayMs = possibleDelayMs(evidence);

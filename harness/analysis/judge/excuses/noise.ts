@@ -2,6 +2,7 @@
 import { formatMs, memoize } from "../../../core/index.ts";
 import type { ProcessorWaitEntry, StepEntry } from "../../../ledger/index.ts";
 import {
+  compareHashes,
   longestProbeGapMs,
   loopLag,
   MAX_HOLD_GAP_MS,
@@ -114,6 +115,12 @@ export function describeNoise(evidence: Evidence, span: Span): string | undefine
 /** The span in which a slow host can explain that the cluster is down. Undefined if a member refused to start. */
 export function excusableSpan(evidence: Evidence, span: Span): Span | undefined {
   return hasRefusedStart(evidence, span.untilMs) ? undefined : span;
+}
+
+/** Like `excusableSpan`, for a wait without a recovery. Undefined if it ended with members that hold different data. */
+export function excusableSpanOfWait(evidence: Evidence, span: Span): Span | undefined {
+  const statuses = evidence.inRecovery("cluster-probe").at(-1)?.statuses ?? [];
+  return compareHashes(statuses).differ ? undefined : excusableSpan(evidence, span);
 }
 
 /** The span in which slowness can explain that this step has failed, if it can at all. */
