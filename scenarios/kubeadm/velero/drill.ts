@@ -34,7 +34,6 @@ export default defineCases(
       expected: {
         kind: "failed",
         findings: ["application-data-kept"],
-        mayAlsoFail: { "recovery-time-within-objective": "the recovery lasts until the rows are back" },
         reason: "Velero's file system backup skips hostPath volumes, with only a warning",
         docsHeading: "Velero reports Completed, but the database is empty",
         corrected: { runbook: "with-dump.md" },
