@@ -175,8 +175,9 @@ test.for([
 });
 
 test("fails a cluster with too few members on an overloaded host", () => {
-  const ledger = withSpec(healthyLedger(), { steadyState: { voters: 5 } });
+  const ledger = withSpec(healthyLedger(), { steadyState: { voters: 5 }, objectives: { rtoMs: 5000, rpoMs: 0 } });
   expect(findingOf(overloaded(ledger), "converged").outcome).toBe("failed");
+  expect(findingOf(overloaded(ledger), "recovery-time-within-objective").outcome).toBe("failed");
 });
 
 test.for([

@@ -3,6 +3,7 @@ import { formatMs, plural } from "../../../core/index.ts";
 import { listHosts, type PromisedService } from "../../../ledger/index.ts";
 import { nodesWithNewCa, type ProblemsAtEnd, type Span } from "../../measure/index.ts";
 import { excusableSpan, excusableSpanOfWait, spanAfterFault } from "../excuses/noise.ts";
+import { describeMembersOfOtherClusters, hasWrongMembers } from "../excuses/wrong-members.ts";
 import {
   ALL_RUN_KINDS,
   failed,
@@ -21,9 +22,6 @@ import { quietPeriods } from "./quiet-periods.ts";
 
 /** The hold, i.e. the time for which the cluster must stay steady, has to span at least this many probes. */
 const MIN_PROBES_PER_HOLD = 3;
-
-/** How far back to look for "cluster ID mismatch" in the logs. Affected members log it at shorter intervals. */
-const MISMATCH_LOOKBACK_MS = 10_000;
 
 export const SERVICE_CHECKS = {
   /** Fails only if probes failed near the end of the wait for recovery. Too few probes or an abort is inconclusive. */
@@ -285,27 +283,4 @@ function describeOutage(nodesWithoutWrites: readonly string[], { ledger, nodes }
 
   const areAllDown = nodes.every((node) => nodesWithoutWrites.includes(node));
   return areAllDown ? "no member accepts writes" : `${hosts} accept no writes`;
-}
-
-/** Whether the wait ended with members of different clusters, or the wrong number of members. Waiting fixes neither. */
-function hasWrongMembers(evidence: Evidence): boolean {
-  const { voters } = evidence.spec.steadyState;
-  const statuses = evidence.inRecovery("cluster-probe").at(-1)?.statuses ?? [];
-
-  // A follower's list may be out of date.
-  const leaders = statuses.filter(({ leaderId, memberId }) => leaderId !== null && leaderId === memberId);
-  const hasWrongCount = leaders.some(({ members }) => members !== null && members.length !== voters);
-  return hasWrongCount || describeMembersOfOtherClusters(evidence).length > 0;
-}
-
-/** Describes the members that belong to another cluster, judging by the cluster id mismatches logged most recently. */
-function describeMembersOfOtherClusters({ inRecovery, ledger, recovery }: Evidence): readonly string[] {
-  const sinceMs = (recovery.entriesDuringWait.at(-1)?.atMs ?? 0) - MISMATCH_LOOKBACK_MS;
-  const mismatches = inRecovery("cluster-id-mismatch").filter(({ atMs }) => atMs >= sinceMs);
-  const clusterIdByNode = new Map(mismatches.map(({ clusterId, node }) => [node, clusterId]));
-  const nodeGroups = [...Map.groupBy(clusterIdByNode.keys(), (node) => clusterIdByNode.get(node)).values()];
-  const [mainCluster = [], ...strays] = nodeGroups.map((nodes) => nodes.sort()).sort((a, b) => b.length - a.length);
-  return strays.map(
-    (nodes) => `${listHosts(ledger, nodes)} belongs to a different cluster than ${listHosts(ledger, mainCluster)}`,
-  );
 }

@@ -12,6 +12,7 @@ import {
 } from "../../measure/index.ts";
 import { spanOfStep, type Evidence } from "../evidence.ts";
 import { hasRefusedStart } from "./refused-start.ts";
+import { hasWrongMembers } from "./wrong-members.ts";
 
 /**
  * The host counts as overloaded if members wait longer than this for a CPU, on average over any second. Measured on two
@@ -117,10 +118,10 @@ export function excusableSpan(evidence: Evidence, span: Span): Span | undefined 
   return hasRefusedStart(evidence, span.untilMs) ? undefined : span;
 }
 
-/** Like `excusableSpan`, for a wait without a recovery. Undefined if it ended with members that hold different data. */
+/** Like `excusableSpan`, for a wait without a recovery. Undefined if it ended with wrong members or different data. */
 export function excusableSpanOfWait(evidence: Evidence, span: Span): Span | undefined {
   const statuses = evidence.inRecovery("cluster-probe").at(-1)?.statuses ?? [];
-  return compareHashes(statuses).differ ? undefined : excusableSpan(evidence, span);
+  return hasWrongMembers(evidence) || compareHashes(statuses).differ ? undefined : excusableSpan(evidence, span);
 }
 
 /** The span in which slowness can explain that this step has failed, if it can at all. */
