@@ -28,15 +28,31 @@ interface Container {
 
 /**
  * Leaves the system's pods running: they lose nothing when they are killed, and the API server takes 30 s to stop.
- * @throws ShutdownError if a container does not stop.
+ * @throws ShutdownError if the kubelet or a container does not stop.
  */
 export async function stopWorkloads(runOnNode: RunOnNode): Promise<void> {
-  // Otherwise the kubelet would start the containers again.
-  await runOnNode(["systemctl", "stop", "kubelet"]);
+  try {
+    // Otherwise the kubelet would start the containers again.
+    await runOnNode(["systemctl", "stop", "kubelet"]);
+
+    const workloads = await listWorkloads(runOnNode);
+    await Promise.all(workloads.map(async (container) => stopContainer(container, runOnNode)));
+  } catch (error) {
+    throw new ShutdownError("Drillbook could not stop the pods before its own reboot of the node", error);
+  }
+}
+
+/** Starts containerd if it is stopped, because its containers go on running without it. */
+async function listWorkloads(runOnNode: RunOnNode): Promise<readonly Container[]> {
+  try {
+    await runOnNode(["systemctl", "start", "containerd"]);
+  } catch {
+    // The node is damaged, and the boot will show that.
+    return [];
+  }
 
   const { containers } = JSON.parse(await runOnNode([...CRICTL, "ps", "--output=json"])) as { containers: Container[] };
-  const workloads = containers.filter(({ labels }) => !SYSTEM_NAMESPACES.has(labels["io.kubernetes.pod.namespace"]));
-  await Promise.all(workloads.map(async (container) => stopContainer(container, runOnNode)));
+  return containers.filter(({ labels }) => !SYSTEM_NAMESPACES.has(labels["io.kubernetes.pod.namespace"]));
 }
 
 async function stopContainer({ annotations, id }: Container, runOnNode: RunOnNode): Promise<void> {
@@ -50,9 +66,5 @@ async function stopContainer({ annotations, id }: Container, runOnNode: RunOnNod
     await runOnNode([...CRICTL, "exec", "--sync", timeout, id, ...hook.command], COMMAND_TIMEOUT_MS).catch(() => {});
   }
 
-  try {
-    await runOnNode([...CRICTL, "stop", timeout, id], COMMAND_TIMEOUT_MS);
-  } catch (error) {
-    throw new ShutdownError("Drillbook could not stop a container before its own reboot of the node", error);
-  }
+  await runOnNode([...CRICTL, "stop", timeout, id], COMMAND_TIMEOUT_MS);
 }
