@@ -51,7 +51,7 @@ const ROOT = dirname(import.meta.dirname);
 const TABLE_FILE = "scripts/nightly/last-runs.json";
 const REPORTS_DIR = join(ROOT, "reports/nightly");
 
-/** If any of these has changed since the last drill on kind, CI runs `KIND_DRILL`. */
+/** CI runs `KIND_DRILL` unless a drill on kind has passed with these files as they are. */
 const KUBERNETES_CODE = [
   "harness/platforms/kind",
   "harness/platforms/hosted",
@@ -261,18 +261,9 @@ function selectedSlices(slices: readonly Slice[], cases: readonly ListedCase[]):
 async function slicesForCi(slices: readonly Slice[], cases: readonly ListedCase[]): Promise<readonly Slice[]> {
   const names = [...Object.values(STARTER_DRILLS), INSTALLER_DRILL];
 
-  const table = readTable();
-  const kindRuns = slices.flatMap(({ name, needs }) => (needs === "kind" ? (table.runs.get(name) ?? []) : []));
-  const passes = kindRuns.filter(({ outcome }) => outcome === "passed");
-  const lastCommit = passes.toSorted((a, b) => a.time.localeCompare(b.time)).at(-1)?.commit ?? "none";
-
-  // git also fails for a commit that it does not know, which then counts as a change.
-  const { failed } = await execa("git", ["diff", "--quiet", lastCommit, "HEAD", "--", ...KUBERNETES_CODE], {
-    cwd: ROOT,
-    reject: false,
-  });
-  if (failed) names.push(KIND_DRILL);
-  else console.log(`Skipped: a drill on kind. Its code has not changed since its last run, at ${lastCommit}.`);
+  const testedCommit = await findCommitWithSameKindCode(slices);
+  if (testedCommit === undefined) names.push(KIND_DRILL);
+  else console.log(`Skipped: a drill on kind. Its code has not changed since it passed at ${testedCommit}.`);
 
   console.log(
     `Skipped: all slow tests but the ${SLOW_TESTS_IN_CI.length} quickest, and all drills but ${names.join(", ")}. \`npm run nightly\` runs them; see ${TABLE_FILE}.`,
@@ -280,6 +271,21 @@ async function slicesForCi(slices: readonly Slice[], cases: readonly ListedCase[
 
   const rows = [...names, ...SLOW_TESTS_IN_CI];
   return slicesFor(rows, slices, cases).map((slice) => onKubernetes(slice, KUBERNETES_IN_CI));
+}
+
+/** Finds a commit that passed on kind with today's code. The latest pass may be on an older one, such as a candidate. */
+async function findCommitWithSameKindCode(slices: readonly Slice[]): Promise<string | undefined> {
+  const table = readTable();
+  const kindRuns = slices.flatMap(({ name, needs }) => (needs === "kind" ? (table.runs.get(name) ?? []) : []));
+  const passes = kindRuns.filter(({ outcome }) => outcome === "passed");
+
+  for (const passedAt of new Set(passes.map((pass) => pass.commit))) {
+    // git also fails for a commit that it does not know, which then counts as a change.
+    const args = ["diff", "--quiet", passedAt, "HEAD", "--", ...KUBERNETES_CODE];
+    const { failed } = await execa("git", args, { cwd: ROOT, reject: false });
+    if (!failed) return passedAt;
+  }
+  return undefined;
 }
 
 /** Provides a Docker engine and images if the slice needs them. Returns why the slice cannot run, or null. */

@@ -13,7 +13,7 @@ jobs:
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
-          fetch-depth: 0 # CI compares HEAD with the commit of the last drill on kind
+          fetch-depth: 0 # CI compares HEAD with the commits that passed on kind
           persist-credentials: false
       - run: bash scripts/in-image.sh bash .ci/run
       - if: always()
