@@ -16,15 +16,15 @@ const PASSING_TASKS = {
 /** Returns the exit code, the log, and the part of the log after the last task. */
 async function runCi(
   tasks: Partial<typeof PASSING_TASKS>,
-  limitSeconds?: number,
+  firstLimitSeconds?: number,
 ): Promise<{ exitCode: number | undefined; log: string; summary: string }> {
   using clone = mkdtempDisposableSync(join(tmpdir(), "drillbook-ci-"));
   const script = join(clone.path, ".ci/run");
   cpSync(new URL("../../../.ci/run", import.meta.url), script);
   writeFileSync(join(clone.path, "package.json"), JSON.stringify({ scripts: { ...PASSING_TASKS, ...tasks } }));
 
-  if (limitSeconds !== undefined) {
-    writeFileSync(script, readFileSync(script, "utf8").replace(/^limit=.*$/m, `limit=${limitSeconds}`));
+  if (firstLimitSeconds !== undefined) {
+    writeFileSync(script, readFileSync(script, "utf8").replace(/^task .*? npm/m, `task ${firstLimitSeconds} npm`));
   }
 
   const { exitCode, stdout: log } = await execa("bash", [script], { reject: false });
@@ -47,11 +47,10 @@ test("goes on after a failed task, and ends with that task's last lines, without
   expect(exitCode).toBe(1);
 });
 
-test("stops a task that hangs at the time limit, and names the tasks that did not start", async () => {
+test("stops a task that hangs at its time limit, says so, and runs the others", async () => {
   const { exitCode, log, summary } = await runCi({ check: "sleep 600 #" }, 2);
 
-  expect(log).not.toContain("drills ran");
-  expect(summary).toMatch(/npm run --silent check -- --static reached CI's time limit after \d+ s;/);
-  expect(summary).toContain("npm run --silent test:drills had no time left;");
+  expect(log).toContain("drills ran");
+  expect(summary).toMatch(/npm run --silent check -- --static reached its time limit after \d+ s;/);
   expect(exitCode).toBe(1);
 });
