@@ -2,7 +2,7 @@
 import { appendFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { fakeCluster } from "../../../../../fixtures/fakes/in-memory/fake-cluster.ts";
 import { folderDisk } from "../../../../sandbox/machine/disk/open-disk.ts";
 import type { ClusterNode } from "../../../../sandbox/store/index.ts";
@@ -125,6 +125,22 @@ test("ignores data appended to an open segment", async () => {
       await appendFile(join(store, "open-11"), "");
     }),
   ).toContainEqual(["after", false]);
+});
+
+test.each<readonly [StoreDamage, string, (segment: string) => Promise<void>]>([
+  ["open-segment-byte", "completes a write", async (segment) => writeFile(segment, "w".repeat(1000))],
+  ["open-segment-missing", "closes the segment", async (segment) => rename(segment, join(store, closed(301, 400)))],
+])("does not observe %s before the fault if the running member %s", async (damage, _change, changeSegment) => {
+  const { disk } = node.machine;
+  const readBytes = disk.readBytes.bind(disk);
+  vi.spyOn(disk, "readBytes").mockImplementation(async (path) => {
+    const content = await readBytes(path);
+    if (path.endsWith("open-10")) await changeSegment(join(store, "open-10"));
+
+    return content;
+  });
+
+  expect(await fileDamageDetector(damage, node).observe()).toMatchObject({ seen: false });
 });
 
 test("throws if the member has no such file", async () => {

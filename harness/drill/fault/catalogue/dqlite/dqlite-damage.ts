@@ -142,15 +142,15 @@ export function fileDamageDetector(damage: StoreDamage, node: ClusterNode): File
       baseline = await readStoreFiles();
     },
     observe: async () => {
-      // Before the fault, no earlier content is saved yet, so compare two consecutive reads. They must show no damage.
-      const originalFiles = baseline ?? (await readStoreFiles());
-      const currentFiles = await readStoreFiles();
+      // A running member changes its own files, so two reads of them could differ without any damage.
+      if (baseline === undefined) return { seen: false, detail: "no damage yet: the member has not been stopped" };
 
-      const damaged = [...originalFiles].flatMap(([name, original]) =>
+      const currentFiles = await readStoreFiles();
+      const damaged = [...baseline].flatMap(([name, original]) =>
         classifyChange(original, currentFiles.get(name)) === how ? [name] : [],
       );
 
-      const ofTotal = `of ${originalFiles.size} (${[...originalFiles.keys()].join(", ")})`;
+      const ofTotal = `of ${baseline.size} (${[...baseline.keys()].join(", ")})`;
 
       return {
         seen: damaged.length > 0,
