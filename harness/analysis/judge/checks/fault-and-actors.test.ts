@@ -93,7 +93,7 @@ const planted: readonly PlantedBugCase[] = [
     "a symptom was present before the fault",
     mapEntries(healthy, "witness", (entry, index) => (index === 1 ? { ...entry, seen: true } : entry)),
     "inconclusive",
-    /seen before/,
+    /already showed a symptom of the fault.*seen before/s,
   ],
   [
     "fault-confirmed",

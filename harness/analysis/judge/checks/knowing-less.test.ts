@@ -209,6 +209,8 @@ describe("a drill with a broken precondition", () => {
   const withUnhealthyMember = (ledger: Ledger): Ledger => withResetProbes(ledger, "n2", 10_000, 10_001);
   const withoutSymptoms = (ledger: Ledger): Ledger =>
     mapEntries(ledger, "witness", (entry) => (entry.when === "after" ? { ...entry, seen: false } : entry));
+  const withEarlySymptoms = (ledger: Ledger): Ledger =>
+    mapEntries(ledger, "witness", (entry) => (entry.when === "before" ? { ...entry, seen: true } : entry));
   const stepFails = mapEntries(healthy, "step", (step, index) => (index === 4 ? { ...step, exitCode: 1 } : step));
   const late = withSpec(healthy, { objectives: { ...healthy.header.spec.objectives, rtoMs: 5000 } });
   const lossy = without(healthy, "recovery-point");
@@ -222,6 +224,7 @@ describe("a drill with a broken precondition", () => {
   test.each<readonly [string, (ledger: Ledger) => Ledger, RegExp]>([
     ["a member was unhealthy before the fault", withUnhealthyMember, /not healthy when the fault was injected/],
     ["the fault showed no symptoms", withoutSymptoms, /symptoms did not appear/],
+    ["the symptoms were there before the fault", withEarlySymptoms, /already showed a symptom/],
   ])("reports the runbook's failures as inconclusive when %s", (_title, spoil, why) => {
     const failingCases: readonly (readonly [Ledger, CheckId, RegExp])[] = [
       [stepFails, "every-step-ran", /The runbook stopped: .* exited with/],

@@ -58,7 +58,7 @@ export const PRECONDITION_CHECKS = {
     appliesTo: ["none", "no-recovery", "restart-only"],
     parameters: ({ symptoms }) => ({ symptoms }),
     judge: (evidence, { symptoms }) => {
-      const { proof, unproven: problems } = confirmFault(evidence, symptoms);
+      const { hasEarlySymptom, proof, unproven: problems } = confirmFault(evidence);
       if (proof === "confirmed") {
         return passed(
           `The probes saw the fault's ${plural(symptoms.length, "symptom")} after the injection, but not before.`,
@@ -69,7 +69,9 @@ export const PRECONDITION_CHECKS = {
         return { ...result, period: { ...spanAfterFault(evidence), fromMs: spanBeforeFault(evidence).fromMs } };
       }
 
-      const summary = "The fault was injected, but its symptoms did not appear.";
+      const summary = hasEarlySymptom
+        ? "Before the injection, the cluster already showed a symptom of the fault."
+        : "The fault was injected, but its symptoms did not appear.";
       return { ...inconclusive(summary, problems), period: spanBeforeFault(evidence) };
     },
   },

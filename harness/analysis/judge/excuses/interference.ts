@@ -4,7 +4,7 @@ import { memoize } from "../../../core/index.ts";
 import type { CheckId, EntryOf, StepEntry, WaitingPod } from "../../../ledger/index.ts";
 import { backupsOf, backupStartOf, replayPreFaultProbes, type Span } from "../../measure/index.ts";
 import { stopOf, type Evidence } from "../evidence.ts";
-import { faultProof } from "../fault-proof.ts";
+import { confirmFault } from "../fault-proof.ts";
 import { cpuWaitLimitMs, findOverload, findPoorWarmUp, type Noise } from "./noise.ts";
 import { describeRefusedCall, findCallRefusedAt, findRequestBlockedAt } from "./refused-attempts.ts";
 import { describeBlockedRequest } from "./describe-blocked-request.ts";
@@ -52,7 +52,14 @@ const setupProblemsOf = memoize((evidence: Evidence): readonly SetupProblem[] =>
   if (!steady && sawFailedProbe) {
     problems.push({ sinceMs, text: "the cluster was not healthy when the fault was injected" });
   }
-  if (faultProof(evidence) === "mismatch") problems.push({ sinceMs, text: "the fault's symptoms did not appear" });
+
+  const { hasEarlySymptom, proof } = confirmFault(evidence);
+  if (proof === "mismatch") {
+    const text = hasEarlySymptom
+      ? "the cluster already showed a symptom before the fault"
+      : "the fault's symptoms did not appear";
+    problems.push({ sinceMs, text });
+  }
   if (hasMissedAlert(evidence)) problems.push({ sinceMs, text: "no alert fired, so it never started" });
 
   return problems;
