@@ -90,6 +90,22 @@ export async function writeFillerData(
   }
 }
 
+/**
+ * Repeats a write while etcd answers that it is unavailable, as it does when a busy host makes a request time out.
+ * @returns the last attempt, also if etcd stays unavailable.
+ */
+export async function repeatWhileUnavailable(run: RunContext, write: () => Promise<Attempt>): Promise<Attempt> {
+  const deadlineMs = run.clock.nowMs() + WRITE_GAP_TIMEOUT_MS;
+
+  let attempt = await write();
+  while (attempt.reason === "unavailable" && run.clock.nowMs() < deadlineMs) {
+    await run.clock.sleep(RETRY_AFTER_MS, run.signal);
+    attempt = await write();
+  }
+
+  return attempt;
+}
+
 function writeTimeoutError(progress: string): DrillError {
   const limitText = formatMs(WRITE_GAP_TIMEOUT_MS);
   return injectionError(

@@ -57,7 +57,7 @@ async function setUp({
     return Object.fromEntries(seen(when)) as Record<string, boolean | null>;
   };
 
-  return { armed, entries, puts, observe };
+  return { armed, clock, entries, puts, observe };
 }
 
 const NOTHING_SEEN = { "nospace-alarm": false, "write-fails-with-nospace": false };
@@ -83,6 +83,13 @@ describe("fillQuota", () => {
     const { armed, observe } = await setUp({ room: 2, alarmedNodes: ["n1", "n2"] });
     await armed.inject();
     expect(await observe("after")).toMatchObject({ "nospace-alarm": false });
+  });
+
+  test("repeats a write while etcd is unavailable, and gives up after a minute", async () => {
+    const { armed, clock } = await setUp({ room: 3, replyWhenFull: { ...NO_SPACE, reason: "unavailable" } });
+
+    await expect(runToCompletion(clock, armed.inject())).rejects.toThrow("write 4 ended with unavailable");
+    expect(clock.nowMs()).toBeGreaterThanOrEqual(60_000);
   });
 
   test("throws if a write fails for another reason, or the quota is too large", async () => {

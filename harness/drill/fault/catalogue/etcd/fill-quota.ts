@@ -6,6 +6,7 @@ import {
   LARGE_WRITE_TIMEOUT_MS,
   openMemberClient,
   putLargeValue,
+  repeatWhileUnavailable,
   targetAllMembers,
 } from "../../client-writes.ts";
 import { defineFault } from "../../define-fault.ts";
@@ -60,7 +61,9 @@ async function writeUntilNoSpace({ nodes }: ChosenTargets, { cluster, run }: Fau
   await using client = openMemberClient(cluster, nodes[0]?.name ?? "", LARGE_WRITE_TIMEOUT_MS);
   for (let putIndex = 0; putIndex < MAX_PUTS; putIndex++) {
     run.signal.throwIfAborted();
-    const { outcome, reason } = await putLargeValue(client, putIndex % KEY_COUNT);
+    const { outcome, reason } = await repeatWhileUnavailable(run, async () =>
+      putLargeValue(client, putIndex % KEY_COUNT),
+    );
     if (reason === "no-space") return;
     if (outcome !== "acknowledged") {
       throw injectionError(`the database could not be filled: write ${putIndex + 1} ended with ${reason}`);

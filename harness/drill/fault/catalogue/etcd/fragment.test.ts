@@ -3,6 +3,7 @@ import { ACKNOWLEDGED, fakeCluster } from "../../../../../fixtures/fakes/in-memo
 import { seededRandom, systemClock, type RunContext } from "../../../../core/index.ts";
 import type { LedgerEntry } from "../../../../ledger/index.ts";
 import type { MachineDriver } from "../../../../sandbox/machine/index.ts";
+import type { Attempt } from "../../../../sandbox/store/index.ts";
 import { armFault } from "../../arm-fault.ts";
 import { fragment } from "./fragment.ts";
 
@@ -25,7 +26,14 @@ function scriptedMachine(replies: Readonly<Record<string, string>>, commands: st
 const status = (dbSize: number, dbSizeInUse: number): string =>
   JSON.stringify([{ Endpoint: "n1", Status: { dbSize, dbSizeInUse } }]);
 
-async function setUp(replies: Readonly<Record<string, string>>, nodes: readonly string[] = ["n1"]) {
+const UNAVAILABLE: Attempt = { outcome: "unknown", revision: null, value: null, reason: "unavailable" };
+
+/** @param firstFailure the answer to the first put and to the first deletion. */
+async function setUp(
+  replies: Readonly<Record<string, string>>,
+  nodes: readonly string[] = ["n1"],
+  firstFailure?: Attempt,
+) {
   const entries: LedgerEntry[] = [];
   const puts: string[] = [];
   const deletes: string[] = [];
@@ -35,11 +43,11 @@ async function setUp(replies: Readonly<Record<string, string>>, nodes: readonly 
     nodes,
     put: async (_, key) => {
       puts.push(key);
-      return ACKNOWLEDGED;
+      return firstFailure && puts.length === 1 ? firstFailure : ACKNOWLEDGED;
     },
     delete: async (_, key) => {
       deletes.push(key);
-      return { ...ACKNOWLEDGED, revision: "77" };
+      return firstFailure && deletes.length === 1 ? firstFailure : { ...ACKNOWLEDGED, revision: "77" };
     },
     machine: () => scriptedMachine(replies, commands),
   });
@@ -79,6 +87,14 @@ test("writes and deletes values, then compacts through each member", async () =>
   const endpoints = fixture.commands.flatMap((command) => / ETCDCTL_ENDPOINTS=(\S+) etcdctl /.exec(command)?.[1] ?? []);
   expect(revisions).toEqual(["75", "76", "77"]);
   expect(new Set(endpoints).size).toBe(3);
+});
+
+test("repeats a put and a deletion for which etcd was unavailable", async () => {
+  const fixture = await setUp({ compaction: "compacted" }, ["n1"], UNAVAILABLE);
+  await fixture.armed.inject();
+
+  const keys = [0, 0, 1, 2, 3].map((index) => `drillbook/fill/${index}`);
+  expect(fixture).toMatchObject({ puts: keys, deletes: keys });
 });
 
 test("throws with etcdctl's output if a compaction fails", async () => {

@@ -8,6 +8,7 @@ import {
   largeValueKey,
   openMemberClient,
   putLargeValue,
+  repeatWhileUnavailable,
   targetAllMembers,
 } from "../../client-writes.ts";
 import { defineFault } from "../../define-fault.ts";
@@ -88,7 +89,7 @@ async function writeAndDelete(
   for (const operation of [put, remove]) {
     for (let keyIndex = 0; keyIndex < Math.ceil(freeBytes / LARGE_VALUE_BYTES); keyIndex++) {
       run.signal.throwIfAborted();
-      const { outcome, reason, revision } = await operation(keyIndex);
+      const { outcome, reason, revision } = await repeatWhileUnavailable(run, async () => operation(keyIndex));
       if (outcome !== "acknowledged" || revision === null) {
         throw injectionError(`the database could not be filled: a write ended with ${reason}`);
       }
