@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { didYouMean, DrillError } from "../../core/index.ts";
 import type { CatalogueEntry } from "./catalogue.ts";
 import { selectDrills } from "./select-drills.ts";
@@ -66,6 +66,15 @@ test("does not load a single scenario without expandCases", async () => {
   expect(await selecting(["etcd-bad-snapshot"], false)).toEqual(["etcd-bad-snapshot"]);
   expect(loaded).toEqual([]);
   expect(await selecting(["etcd-bad-snapshot", "etcd-quorum-loss"], false)).toHaveLength(3);
+});
+
+test("loads all selected scenarios in one call, and each only once", async () => {
+  const load = vi.fn<typeof loadDrills>(loadDrills);
+  const selectors = ["etcd-bad-snapshot.torn", "etcd-quorum-loss", "etcd-bad-snapshot.empty"];
+  const drills = await selectDrills(selectors, { known, cwd: "/nowhere", loadDrills: load, expandCases: true });
+
+  expect(drills.map(({ id }) => id)).toEqual(selectors);
+  expect(load.mock.calls).toEqual([[[known[1], known[2]]]]);
 });
 
 test("rejects an unknown name, suggesting the nearest", async () => {

@@ -1,6 +1,6 @@
 /** Selects drills by name, pattern or path. */
 import picomatch from "picomatch";
-import { badInput, didYouMean, DrillError, PROGRAM } from "../../core/index.ts";
+import { badInput, didYouMean, DrillError, PROGRAM, unique } from "../../core/index.ts";
 import { scenarioAtPath, scenarioOf, type CatalogueEntry } from "./catalogue.ts";
 
 /** Where `selectDrills` looks for drills, and how it loads them. */
@@ -34,24 +34,34 @@ export async function selectDrills(
     if (scenario !== undefined) return [scenario];
   }
 
-  const selectedDrills = new Map<string, CatalogueEntry>();
-  for (const selector of selectors) {
-    for (const entry of await drillsForSelector(selector, selection)) {
-      selectedDrills.set(`${entry.file} ${entry.id}`, entry);
-    }
-  }
+  const requests = selectors.map((selector) => requestFor(selector, selection));
 
-  return [...selectedDrills.values()];
+  // Each call of `loadDrills` imports Drillbook anew, which takes far longer than a drill.ts does.
+  const scenarioByFile = new Map(requests.flatMap(({ scenarios }) => scenarios.map((entry) => [entry.file, entry])));
+  const drillsByFile = Map.groupBy(await selection.loadDrills([...scenarioByFile.values()]), ({ file }) => file);
+
+  return unique(
+    requests.flatMap(({ pick, scenarios }) => pick(scenarios.flatMap(({ file }) => drillsByFile.get(file) ?? []))),
+  );
+}
+
+/** What a selector asks for: the scenarios to load, and which of their drills it means. */
+interface Request {
+  readonly scenarios: readonly CatalogueEntry[];
+  readonly pick: (drills: readonly CatalogueEntry[]) => readonly CatalogueEntry[];
 }
 
 function findScenarioByNameOrPath(selector: string, { known, cwd }: SelectionContext): CatalogueEntry | undefined {
   return /[/\\]|\.[jt]s$/.test(selector) ? scenarioAtPath(selector, cwd) : known.find((entry) => entry.id === selector);
 }
 
-async function drillsForSelector(selector: string, selection: SelectionContext): Promise<readonly CatalogueEntry[]> {
+function requestFor(selector: string, selection: SelectionContext): Request {
   const scenario = findScenarioByNameOrPath(selector, selection);
-  if (scenario !== undefined) return selection.loadDrills([scenario]);
-  if (picomatch.scan(selector).isGlob) return findByPattern(selector, selection);
+  if (scenario !== undefined) return { scenarios: [scenario], pick: (drills) => drills };
+
+  if (picomatch.scan(selector).isGlob) {
+    return { scenarios: selection.known, pick: (drills) => findByPattern(selector, drills, selection) };
+  }
 
   const names = selection.known.map((entry) => entry.id);
   const parentScenario = selection.known.find((entry) => entry.id === scenarioOf(selector));
@@ -61,9 +71,12 @@ async function drillsForSelector(selector: string, selection: SelectionContext):
     );
   }
 
-  const drills = await selection.loadDrills([parentScenario]);
+  return { scenarios: [parentScenario], pick: (drills) => [findCase(selector, drills)] };
+}
+
+function findCase(selector: string, drills: readonly CatalogueEntry[]): CatalogueEntry {
   const drill = drills.find((entry) => entry.id === selector);
-  if (drill !== undefined) return [drill];
+  if (drill !== undefined) return drill;
 
   // A drill.ts that fails to load lists no cases, and its error says more than that the case is unknown.
   const { isBadInput, loadError } = drills[0] ?? {};
@@ -77,9 +90,12 @@ async function drillsForSelector(selector: string, selection: SelectionContext):
   );
 }
 
-async function findByPattern(pattern: string, selection: SelectionContext): Promise<readonly CatalogueEntry[]> {
+function findByPattern(
+  pattern: string,
+  allDrills: readonly CatalogueEntry[],
+  selection: SelectionContext,
+): readonly CatalogueEntry[] {
   const isMatch = picomatch(pattern);
-  const allDrills = await selection.loadDrills(selection.known);
   const matchingDrills = allDrills.filter(({ id }) => isMatch(id) || isMatch(scenarioOf(id)));
   if (matchingDrills.length === 0) {
     throw badInput(`No drill matches the pattern ${JSON.stringify(pattern)}.\n${drillsHint(selection)}`);
