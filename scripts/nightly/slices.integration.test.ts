@@ -29,7 +29,8 @@ async function casesRunBy(job: Job): Promise<readonly string[]> {
     known: listScenariosIn(),
     cwd: ".",
     expandCases: true,
-    loadDrills: async ([scenario]) => drills.filter(({ file }) => file === scenario?.file),
+    loadDrills: async (scenarios) =>
+      scenarios.flatMap((scenario) => drills.filter(({ file }) => file === scenario.file)),
   });
 
   return selected
