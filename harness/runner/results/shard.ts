@@ -49,7 +49,8 @@ async function digestOfDrills(drills: readonly DrillSummary[], options: RunOptio
   const paths = [runbook, options.data, options.load, snap, base].flatMap((path) => (path ? resolve(cwd, path) : []));
 
   // Drillbook's version stands for the files of its built-in drills.
-  const ownDrills = drills.filter(({ file }) => runbook !== undefined || !isInside(SCENARIOS_DIR, file));
+  const { scenariosDir = SCENARIOS_DIR } = options;
+  const ownDrills = drills.filter(({ file }) => runbook !== undefined || !isInside(scenariosDir, file));
   for (const [file, cases] of Map.groupBy(ownDrills, (drill) => drill.file)) {
     const loaded = await loadCases({ entry: { file, id: cases[0]?.id ?? "" }, cwd, runbook });
     paths.push(file, ...cases.flatMap(({ id }) => inputsOf(findCase(loaded, id)).paths));
