@@ -23,7 +23,7 @@ export function findingsOf(backup: Backup, etcdVersion: string | undefined): Bac
   }
 
   return [
-    ...(directory === undefined ? [] : directoryFindingsOf(directory)),
+    ...(directory === undefined ? [] : [...missingDataFindingsOf(directory), ...directoryFindingsOf(directory)]),
     ...(contents === null ? [] : contentFindingsOf(contents, backup, etcdVersion)),
     ...archiveFindingsOf(backup),
   ];
@@ -39,6 +39,14 @@ function archiveFindingsOf({ directory, unusableSnapshots = [] }: Backup): Backu
 
 function failed(text: string): BackupFinding {
   return { outcome: "failed", text };
+}
+
+/** A member's directory may be empty without being damaged, but its backup may not. etcd's data is in its database. */
+function missingDataFindingsOf({ findings, last, store }: NonNullable<Backup["directory"]>): BackupFinding[] {
+  if (store !== "dqlite" || last !== null || findings.some(({ kind }) => kind === "damage")) return [];
+
+  const problem = "The backup holds no data, because it has no readable log entry and no snapshot.";
+  return [failed(`${problem} Check that your backup job copies dqlite's whole directory.`)];
 }
 
 function directoryFindingsOf({ findings }: NonNullable<Backup["directory"]>): BackupFinding[] {

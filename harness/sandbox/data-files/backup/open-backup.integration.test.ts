@@ -172,6 +172,8 @@ describe("an archive of a data directory", () => {
       code: 1,
       text: "corrupt batch",
     },
+    { case: "only dqlite's metadata", entries: entriesOf(metadataFile(1, 1)), code: 1, text: "holds no data" },
+    { case: "only torn metadata", entries: entriesOf({ metadata1: Buffer.of(1) }), code: 1, text: "holds no data" },
   ])("exits with $code for $case", async ({ code, entries, text }) => {
     const files = { tar: gzipSync(tarOf(...entries)), zip: zipOf(...entries) };
 
