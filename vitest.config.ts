@@ -13,6 +13,8 @@ const filesOf = (suffix: string): string => `{harness,scenarios,fixtures,scripts
 /** A longer timeout for `expect.poll`. The default of 1 s would be flaky, since journald alone takes 250 ms. */
 const SLOW_POLL = { poll: { timeout: 15_000 } };
 
+const PROPERTY_SEED = "fixtures/helpers/vitest/property-seed.ts";
+
 /** Starts no machine, and runs one file on each core. */
 function onHost(options: TestProjectInlineConfiguration["test"]): TestProjectInlineConfiguration {
   return {
@@ -30,7 +32,7 @@ function onHost(options: TestProjectInlineConfiguration["test"]): TestProjectInl
       isolate: false,
       // Share a compile cache, because the CLI tests start about a hundred Node processes with the same code.
       env: { NODE_COMPILE_CACHE: fileURLToPath(new URL("node_modules/.cache/drillbook", import.meta.url)) },
-      setupFiles: ["fixtures/helpers/vitest/property-seed.ts"],
+      setupFiles: [PROPERTY_SEED],
       // Set the order explicitly. By default, Vitest runs a project with one worker after all the others.
       sequence: { groupOrder: 1 },
       // The timeout is only meant to catch hangs, so it is long enough for a loaded two-core host.
@@ -62,6 +64,7 @@ function onMachines(
       // Runs after the unit tests, whose CPU load would distort timings.
       sequence: { groupOrder },
       globalSetup: ["fixtures/helpers/live/setup.ts"],
+      setupFiles: [PROPERTY_SEED],
       testTimeout: 300_000,
       hookTimeout: 300_000,
     },

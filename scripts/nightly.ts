@@ -188,7 +188,7 @@ async function runSlice(slice: Slice, seed: string, allSlices: readonly Slice[])
 
   for (const job of unmetPrerequisite === null ? slice.jobs : []) {
     if (isInterrupted) break;
-    const jobResults = job.kind === "drills" ? await runDrills(job, seed) : await runTests(job.file);
+    const jobResults = job.kind === "drills" ? await runDrills(job, seed) : await runTests(job.file, seed);
     results.push(...jobResults);
     record(jobResults, allSlices);
   }
@@ -349,9 +349,10 @@ async function runPreparation(...args: readonly string[]): Promise<string> {
   return stdout;
 }
 
-async function node(args: readonly string[], cwd: string, stdout: "inherit" | "pipe" = "inherit") {
+async function node(args: readonly string[], cwd: string, stdout: "inherit" | "pipe" = "inherit", env = {}) {
   return execa(process.execPath, args, {
     cwd,
+    env,
     stdio: ["ignore", stdout, "inherit"],
     reject: false,
     ...FORWARD_TERMINATION,
@@ -374,7 +375,7 @@ async function runDrills(
   return drills.map((drill) => resultOfDrill(drill.drillId + rowSuffix, drill, seed));
 }
 
-async function runTests(file: string): Promise<readonly Result[]> {
+async function runTests(file: string, seed: string): Promise<readonly Result[]> {
   const reportFile = join(scratch.path, `${basename(file)}.json`);
   const reporters = [
     "--reporter=default",
@@ -383,7 +384,8 @@ async function runTests(file: string): Promise<readonly Result[]> {
     `--outputFile.json=${reportFile}`,
   ];
 
-  const { failed } = await node(["node_modules/vitest/vitest.mjs", "run", file, ...reporters], checkout);
+  const command = ["node_modules/vitest/vitest.mjs", "run", file, ...reporters];
+  const { failed } = await node(command, checkout, "inherit", { PROPERTY_SEED: seed });
 
   const report = tryOr(() => JSON.parse(readFileSync(reportFile, "utf8")) as JsonTestResults, null);
   const { assertionResults: tests = [], status } = report?.testResults[0] ?? {};
